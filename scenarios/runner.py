@@ -161,7 +161,8 @@ class ActiveRun:
     injector: Injector
     observations: list[Observation]
     unstored: set[int]  # indexes of the observations whose step is not durable yet
-    attached: dict[str, Any]  # monitors by check name; under KEY, those of coverage conditions
+    # The monitors by check name. Those of coverage conditions are in a nested dict, under KEY.
+    attached: dict[str, Any]
 
     @property
     def end_us(self) -> int:
@@ -195,16 +196,19 @@ class ActiveRun:
         # A nemesis counts time from the end of start-up, and the injector from the run's start.
         offset_us = cluster.startup.offset_us
         injector.triggers.disarm(keep=[postponed(fault, offset_us) for fault in listed])
-        begun = [
+        # The new faults must allow for those that have started. A triggered fault counts at the
+        # time when it fired, converted to the nemesis's time.
+        started = [
             postponed(usage.fired, -offset_us) if usage.fired else usage.fault
             for usage in injector.started_faults()
             if usage.fault_with_actual_times or usage.fault in listed
         ]
+        # During start-up, even a fault at the nemesis's time 0 is still to come.
         now_us = cluster.now - offset_us if cluster.startup.is_complete else -1
         stream = cluster.streams["nemesis-plan"]
         targets = _fault_targets(self.scenario)
         drawn = draw_future_faults(
-            nemesis, self.scenario.nodes, stream, [*begun, *kept], now_us, **targets
+            nemesis, self.scenario.nodes, stream, [*started, *kept], now_us, **targets
         )
         coming = (*kept, *_fit_to_nodes(self.scenario, drawn, stream))
         injector.replace_upcoming_faults(coming, [describe_for_trace(fault) for fault in coming])
@@ -375,6 +379,8 @@ def run_scenario(
     """
     drawn = scenario.for_seed(seed)  # may simulate a pilot run, which is not this run's time
     started_s = time.perf_counter()
+    # The recovery probe may need several runs. `execute` sets each one up and closes it, and
+    # `simulate` is what happens in between.
     execute = partial(_execute, drawn, seed, trace, plan, prepare)
     simulate = partial(
         _simulate_and_check,
@@ -412,7 +418,11 @@ def _execute(
     bare: Scenario | None = None,
     faults: Plan | None = None,
 ) -> RunResult:
-    """Set up a run, pass it to ``body`` and close it; see `recovery_probe.Execute`."""
+    """Set up a run, pass it to ``body`` and close it.
+
+    With the arguments before ``body`` bound, this is a `recovery_probe.Execute`. The probe uses the
+    last two for a control run: ``bare`` replaces ``scenario``, and ``faults`` replaces ``plan``.
+    """
     if bare is not None:
         scenario = bare
         trace = False
@@ -495,7 +505,9 @@ def _simulate_and_check(
             result = run.result()
             result.checks = evaluate_checks(result)
             return result
-        if (raises and not details.dropped_log_read) or isinstance(error, CannotRun):
+        # A program that cannot run has no verdict. An error after a read of a dropped log may not
+        # be the program's fault, so it becomes a result, which can be withdrawn.
+        if isinstance(error, CannotRun) or (raises and not details.dropped_log_read):
             raise
         result = run.result(error)
         result.checks = [error_as_violation(error, result.end_us)]

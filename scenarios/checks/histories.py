@@ -70,16 +70,20 @@ def consistency_checker(name: str) -> Callable[[RunResult, Mapping[str, Any]], R
         budget = search_budget(run, parameters)
         try:
             history, model = _history(run, str(parameters["model"]))
-            try_linearizable = "linearizable" in CONSISTENCIES[name].first
-            known = _analysis(run, history, model, budget).result if try_linearizable else None
+            cheaper_models = CONSISTENCIES[name].first
+            linearizable = None
+            if "linearizable" in cheaper_models:
+                linearizable = _analysis(run, history, model, budget).result
             within = parameters.get("within_us")
-            if within is not None and run.scenario.kinds.callers:
+            if within is not None and run.scenario.kinds.callers:  # nodes of `protocol: client`
                 within += _time_from_last_update_to_healing(run, history, model)
             from splitbrain.sim.check.consistency import check_consistency
 
-            check = partial(check_consistency, budget=budget, within=within, linearizable=known)
+            check = partial(
+                check_consistency, budget=budget, within=within, linearizable=linearizable
+            )
             result = check(history, model, [name])[name]
-            if isinstance(result, Unknown) and result.due_us:
+            if isinstance(result, Unknown) and result.due_us:  # it waits for a deadline
                 return _with_time_for_reads(run, result, within or 0)
             listed = {spec.id for spec in run.scenario.checks}
             # If the history gave this check too little to test, a stronger model that holds can
@@ -94,16 +98,21 @@ def consistency_checker(name: str) -> Callable[[RunResult, Mapping[str, Any]], R
 
 
 def _with_time_for_reads(run: RunResult, result: Unknown, within_us: int) -> Unknown:
-    """Turn the time from which ``eventual`` counts reads into one by which a run will have them."""
-    if run.scenario.kinds.callers:  # their final reads are spread until the end
-        return replace(result, due_us=max(run.end_us, result.due_us + within_us // 2))
+    """Postpone the deadline of an undecided ``eventual``, so that a longer run has time to read.
+
+    The check counts only reads that begin after ``result.due_us``, so a run that ended just then
+    would still have none. Allow half of ``within_us`` for them.
+    """
+    reads_done_us = result.due_us + within_us // 2
+    if run.scenario.kinds.callers:  # client nodes spread their final reads until the end
+        return replace(result, due_us=max(run.end_us, reads_done_us))
     after = format_duration(result.due_us - run.startup_us)
     if result.due_us >= run.end_us and (traffic := run.scenario.traffic) and not traffic.calls:
         until = format_duration(traffic.until_us or run.scenario.duration_us)
         cure = f"set `traffic.until: {until}`, and read twice after {after} in `traffic.also`"
     else:
         cure = f"read twice after {after}"
-    return replace(result, why=f"{result.why}; {cure}", due_us=result.due_us + within_us // 2)
+    return replace(result, why=f"{result.why}; {cure}", due_us=reads_done_us)
 
 
 def _time_from_last_update_to_healing(run: RunResult, history: History, model: Model) -> int:
@@ -132,13 +141,15 @@ def consistency_obligations(name: str) -> tuple[Obligation, ...]:
 
 def _history(run: RunResult, model: str) -> tuple[History, Model]:
     """Return the run's client history and its sequential model, cached across checks."""
-    if ("history", model) not in run.known:
+    cache = run.known
+    key = "history", model
+    if key not in cache:
         records = operations_of(run)
         names = tuple(dict.fromkeys(call_to_op_key_value(record.call)[0] for record in records))
         chosen = model_of(run.scenario.traffic, model, names)
         history = history_from_records(records, model=chosen.name)
-        run.known["history", model] = (history, chosen)
-    cached: tuple[History, Model] = run.known["history", model]
+        cache[key] = (history, chosen)
+    cached: tuple[History, Model] = cache[key]
     return cached
 
 
@@ -149,10 +160,11 @@ def _analysis(run: RunResult, history: History, model: Model, budget: Budget) ->
     """
     from splitbrain.sim.check.consistency.linearizability import analyse_linearizability
 
+    cache = run.known
     key = "linearizable", model.name, budget.steps
-    if key not in run.known:
-        run.known[key] = analyse_linearizability(history, model, budget)
-    analysis: Analysis = run.known[key]
+    if key not in cache:
+        cache[key] = analyse_linearizability(history, model, budget)
+    analysis: Analysis = cache[key]
     return analysis
 
 

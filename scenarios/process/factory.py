@@ -74,11 +74,11 @@ class ProcessFactory:
     ) -> None:
         self._protocol = protocol
         self._cls = protocol.cls
-        self._raw = parameters  # as the scenario writes them; `_given` has them parsed
+        self._unparsed = parameters  # as the scenario writes them
         self._machine = machine
         self._kinds = kinds or {}
         self._nodes = tuple(node for kind in self._kinds.values() for node in kind) or nodes
-        self._given = self._read(parameters)
+        self._parsed = self._parse(parameters)
         self._automatic = {
             **_automatic_parameters(spec_of(self._cls), nodes, topology),
             **_kind_parameters(self._cls, self._kinds),
@@ -86,24 +86,26 @@ class ProcessFactory:
         if "_informs_coordinator" in spec_of(self._cls).params:
             self._automatic["_informs_coordinator"] = lambda me: release.informs_coordinator
         self._senders = _senders_to_monitor(self._cls, nodes, topology, release)
-        start = _read_start_parameters(self._cls, parameters)
-        self._start = _initial_durable_fields(self._cls, parameters, nodes, start)
-        self._own: dict[NodeId, _NodeParameters] = {}  # for the nodes that have overrides
-        check_nodes(self._cls, self._given, self._nodes)
-        first = self._create_checked(nodes[0], self._given, parameters, first=True)
-        self.initial_terms = InitialTerms.of(first, start)
+        start_values = _read_start_parameters(self._cls, parameters)
+        self._initial_fields = _initial_durable_fields(self._cls, parameters, nodes, start_values)
+        self._overridden: dict[NodeId, _NodeParameters] = {}  # only the nodes that have overrides
+        check_nodes(self._cls, self._parsed, self._nodes)
+        first_process = self._create_checked(
+            nodes[0], self._parsed, parameters, with_initial_fields=True
+        )
+        self.initial_terms = InitialTerms.of(first_process, start_values)
         if self.initial_terms is not None and release.corrects_initial_terms:
             for node, fields in self.initial_terms.corrections().items():
-                self._start[node] = {**self._start.get(node, {}), **fields}
+                self._initial_fields[node] = {**self._initial_fields.get(node, {}), **fields}
 
     def __call__(self, me: NodeId) -> Any:
         """Create the process for a node's first start."""
-        given = self._own[me].parsed if me in self._own else self._given
-        return self._create_initial(me, given)
+        parsed = self._overridden[me].parsed if me in self._overridden else self._parsed
+        return self._create_initial(me, parsed)
 
-    def _create_initial(self, me: NodeId, given: Mapping[str, Any]) -> Any:
-        process = self._process(me, given)
-        for name, value in self._start.get(me, {}).items():
+    def _create_initial(self, me: NodeId, parsed: Mapping[str, Any]) -> Any:
+        process = self._process(me, parsed)
+        for name, value in self._initial_fields.get(me, {}).items():
             setattr(process, name, value)
         return process
 
@@ -113,11 +115,11 @@ class ProcessFactory:
         Raises:
             FieldErrors: If an override is invalid. Error paths are relative to ``changed``.
         """
-        raw = self._merge_parameters({}, changed)
-        given = self._read(raw)
-        check_nodes(self._cls, given, self._nodes)
-        self._create_checked(me, given, raw)
-        self._own[me] = _NodeParameters(changed, given)
+        unparsed = self._merge_parameters({}, changed)
+        parsed = self._parse(unparsed)
+        check_nodes(self._cls, parsed, self._nodes)
+        self._create_checked(me, parsed, unparsed)
+        self._overridden[me] = _NodeParameters(changed, parsed)
 
     def restarted(self, me: NodeId, changed: Mapping[str, Any]) -> Any:
         """Create the process for a node that restarts with changed parameters.
@@ -125,14 +127,15 @@ class ProcessFactory:
         Raises:
             FieldError: If a parameter is invalid or incompatible with the node's durable state.
         """
-        own = self._own[me].overrides if me in self._own else {}
+        earlier = self._overridden[me].overrides if me in self._overridden else {}
         reconfigurable = hook_of(self._cls, "reconfigurable_parameters")
-        raw = self._merge_parameters(own, changed, reconfigurable() if reconfigurable else ())
-        given = self._read(raw)
-        check_nodes(self._cls, given, self._nodes)
-        process = self._create_checked(me, given, raw)
+        exempt = reconfigurable() if reconfigurable else ()
+        unparsed = self._merge_parameters(earlier, changed, exempt)
+        parsed = self._parse(unparsed)
+        check_nodes(self._cls, parsed, self._nodes)
+        process = self._create_checked(me, parsed, unparsed)
         before = self(me)
-        for name, value in given.items():
+        for name, value in parsed.items():
             if isinstance(value, Machine) and type(value) is not type(getattr(before, name)):
                 allowed = "the node's original state machine, whose state is on its disk"
                 raise FieldError(changed.get("machine"), allowed, path=("machine",))
@@ -143,12 +146,12 @@ class ProcessFactory:
         return process
 
     def _merge_parameters(
-        self, own: Mapping[str, Any], changed: Mapping[str, Any], exempt: tuple[str, ...] = ()
+        self, earlier: Mapping[str, Any], changed: Mapping[str, Any], exempt: tuple[str, ...] = ()
     ) -> dict[str, Any]:
         """Return the scenario's protocol parameters with one node's overrides applied.
 
-        ``own`` holds the node's earlier overrides and ``changed`` the new ones. Raise FieldError if
-        a new override sets a parameter that must be equal on all nodes and is not listed in
+        ``earlier`` holds the node's overrides so far and ``changed`` the new ones. Raise FieldError
+        if a new override sets a parameter that must be equal on all nodes and is not listed in
         ``exempt``.
         """
         for key in start_parameters(self._cls):
@@ -166,33 +169,40 @@ class ProcessFactory:
                 raise FieldError(
                     changed[key], "a parameter that can be set per node", path=(key,), hint=hint
                 )
-        common = self._raw if isinstance(self._raw, Mapping) else {}
-        return override_parameters(self._cls, override_parameters(self._cls, common, own), changed)
+        common = self._unparsed if isinstance(self._unparsed, Mapping) else {}
+        current = override_parameters(self._cls, common, earlier)
+        return override_parameters(self._cls, current, changed)
 
-    def _read(self, raw: object) -> dict[str, Any]:
-        given = parse_parameters(self._protocol, raw, self._kinds)
-        return _with_initial_machine(self._cls, given, self._machine)
+    def _parse(self, unparsed: object) -> dict[str, Any]:
+        parsed = parse_parameters(self._protocol, unparsed, self._kinds)
+        return _with_initial_machine(self._cls, parsed, self._machine)
 
-    def _process(self, me: NodeId, given: Mapping[str, Any]) -> Any:
-        if self._senders is not None and given.get("monitors") is None:
-            given = {**given, "monitors": self._senders(me)}
+    def _process(self, me: NodeId, parsed: Mapping[str, Any]) -> Any:
+        if self._senders is not None and parsed.get("monitors") is None:
+            parsed = {**parsed, "monitors": self._senders(me)}
         return self._cls(
-            **given, **{name: provide(me) for name, provide in self._automatic.items()}
+            **parsed, **{name: provide(me) for name, provide in self._automatic.items()}
         )
 
     def _create_checked(
-        self, me: NodeId, given: Mapping[str, Any], raw: object, *, first: bool = False
+        self,
+        me: NodeId,
+        parsed: Mapping[str, Any],
+        unparsed: object,
+        *,
+        with_initial_fields: bool = False,
     ) -> Any:
         """Create a process and run its ``check_parameters`` hook, or raise FieldError."""
         try:
-            process = self._create_initial(me, given) if first else self._process(me, given)
+            create = self._create_initial if with_initial_fields else self._process
+            process = create(me, parsed)
             check = hook_of(self._cls, "check_parameters")
             if check is not None:
                 check(process)
         except FieldError:
             raise
         except Exception as error:  # a user's code may fail in any way
-            raise parameter_error(error, spec_of(self._cls).params, raw, self._cls) from error
+            raise parameter_error(error, spec_of(self._cls).params, unparsed, self._cls) from error
         return process
 
 
@@ -215,38 +225,38 @@ class ProcessFactories:
     ) -> None:
         self._derives_timing = release.derives_timing
 
-        def factories_by_node(kind: Kind, raw: object) -> dict[NodeId, ProcessFactory]:
+        def factories_by_node(kind: Kind, unparsed: object) -> dict[NodeId, ProcessFactory]:
             make = ProcessFactory(
-                kind.protocol, raw, kind.nodes, topology, machine, kinds.named, release
+                kind.protocol, unparsed, kind.nodes, topology, machine, kinds.named, release
             )
             return dict.fromkeys(kind.nodes, make)
 
-        self._of: dict[NodeId, ProcessFactory] = {}
+        self._factory_by_node: dict[NodeId, ProcessFactory] = {}
         for factories in by_kind(kinds, parameters, factories_by_node):
-            self._of.update(factories)
+            self._factory_by_node.update(factories)
 
     def __call__(self, me: NodeId) -> Any:
         """Create the process for a node's first start."""
-        process = self._of[me](me)
+        process = self._factory_by_node[me](me)
         return process if self._derives_timing else with_fixed_defaults(process)
 
     def give(self, me: NodeId, changed: Mapping[str, Any]) -> None:
         """Override some parameters for one node."""
-        self._of[me].give(me, changed)
+        self._factory_by_node[me].give(me, changed)
 
     def warnings(self) -> list[str]:
         """Return a line for each kind whose initial state cannot arise."""
-        starts = (make.initial_terms for make in dict.fromkeys(self._of.values()))
+        starts = (make.initial_terms for make in dict.fromkeys(self._factory_by_node.values()))
         return [text for start in starts if start is not None and (text := start.warning())]
 
     def restarted(self, me: NodeId, changed: Mapping[str, Any]) -> Any:
         """Create the process for a node that restarts with changed parameters."""
-        process = self._of[me].restarted(me, changed)
+        process = self._factory_by_node[me].restarted(me, changed)
         return process if self._derives_timing else with_fixed_defaults(process)
 
 
 def _with_initial_machine(
-    cls: type, given: dict[str, Any], machine: Machine | None
+    cls: type, parsed: dict[str, Any], machine: Machine | None
 ) -> dict[str, Any]:
     """Add the servers' initial state machine to the process parameters, as ``initial``.
 
@@ -254,21 +264,23 @@ def _with_initial_machine(
     Nothing is added if the process class has no ``initial`` parameter.
     """
     if machine is None or "initial" not in spec_of(cls).params:
-        return given
-    own = given.get("initial", spec_of(cls).params["initial"])
-    if isinstance(own, Machine):
-        machine = reconcile(own, machine, explicit="initial" in given)
-    return {**given, "initial": machine}
+        return parsed
+    configured = parsed.get("initial", spec_of(cls).params["initial"])
+    if isinstance(configured, Machine):
+        machine = reconcile(configured, machine, explicit="initial" in parsed)
+    return {**parsed, "initial": machine}
 
 
 def _read_start_parameters(cls: type, parameters: object) -> dict[str, Any]:
-    raw = parameters if isinstance(parameters, Mapping) else {}
+    unparsed = parameters if isinstance(parameters, Mapping) else {}
     known = start_parameters(cls)
-    return {n: read_parameter(cls, n, hint, raw[n]) for n, hint in known.items() if n in raw}
+    return {
+        n: read_parameter(cls, n, hint, unparsed[n]) for n, hint in known.items() if n in unparsed
+    }
 
 
 def _initial_durable_fields(
-    cls: type, parameters: object, nodes: tuple[NodeId, ...], given: Mapping[str, Any]
+    cls: type, parameters: object, nodes: tuple[NodeId, ...], start_values: Mapping[str, Any]
 ) -> dict[NodeId, Mapping[str, Any]]:
     """Return the state that each node has on disk when the run starts, such as a prefilled log.
 
@@ -278,7 +290,7 @@ def _initial_durable_fields(
     if hook is None:
         return {}
     try:
-        fields_of: Mapping[NodeId, Mapping[str, Any]] = hook(parameters, nodes, **given)
+        fields_of: Mapping[NodeId, Mapping[str, Any]] = hook(parameters, nodes, **start_values)
     except FieldError:
         raise
     except Exception as error:  # a user's code may fail in any way
@@ -325,8 +337,9 @@ def _senders_to_monitor(
     On a directed topology, the peers that a node sends to are not those that it hears from.
     """
     spec = spec_of(cls)
+    defaults_to_none = "monitors" in spec.params and spec.params["monitors"] is None
     # Gossip derives its own default, because it also hears of nodes through others.
-    if spec.params.get("monitors", _MISSING) is not None or "monitors" in dict(spec.derived_from):
+    if not defaults_to_none or "monitors" in dict(spec.derived_from):
         return None
     from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
 
@@ -346,15 +359,16 @@ def _automatic_parameters(
     """
     is_graph = isinstance(topology, GraphTopology)  # and not a full mesh
     is_routed = is_graph and getattr(topology, "mode", "") == "hops"
+    positions = {node: at for at, node in enumerate(nodes)}
 
     def others(me: NodeId) -> tuple[NodeId, ...]:
+        # A search for every node would take quadratic time in a large cluster.
         at = nodes.index(me) if len(nodes) < 64 else positions[me]
         return nodes[:at] + nodes[at + 1 :]
 
     def graph_neighbours(me: NodeId) -> tuple[NodeId, ...]:
         return tuple(node for node in topology.neighbours(me) if node in positions)
 
-    positions = {node: at for at, node in enumerate(nodes)}
     neighbours = graph_neighbours if is_graph else others
     providers: dict[str, Callable[[NodeId], Any]] = {
         "me": lambda me: me,

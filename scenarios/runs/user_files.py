@@ -19,7 +19,7 @@ from importlib import import_module
 from importlib.util import source_from_cache
 from pathlib import Path
 from types import FunctionType, ModuleType
-from typing import Any, TypeVar
+from typing import Any, NamedTuple, TypeVar
 
 from splitbrain._compat.old_names import is_ours
 from splitbrain._runtime.error_attribution import is_user_code
@@ -38,8 +38,17 @@ sys.path[:], *arguments = json.load(sys.stdin)
 from {__name__} import _print_imported_files
 _print_imported_files(*arguments)
 """
-_opened: list[dict[tuple[str, bool, frozenset[tuple[str, str]]], None]] = []
-"""While a watcher listens, a collection of (path, whether replaced, callers' names and files)."""
+_NO_MODULE = ""  # the module name of a data file, in `FileWatcher.files`
+
+
+class _OpenedFile(NamedTuple):
+    path: str
+    is_replaced: bool  # truncated or newly created
+    callers: frozenset[tuple[str, str]]  # the module name and the file of each calling frame
+
+
+_opened: list[dict[_OpenedFile, None]] = []
+"""A stack with one ordered set for each call that is being watched. The innermost call is last."""
 
 
 class FileWatcher:
@@ -59,9 +68,10 @@ class FileWatcher:
             if colon and not is_ours(module):
                 self._named.append(module)
         self._roots = dict.fromkeys(self._named)  # an ordered set: where `_add_modules` starts
+        # Everything in these top-level packages is the user's code, wherever it is installed.
         self._packages = {name.partition(".")[0] for name in self._roots}
-        self._written: set[str] = set()
-        self._observed = {""}  # the modules whose reads at import are known
+        self._written: set[str] = set()  # the paths that the code has replaced; not inputs
+        self._observed = {_NO_MODULE}  # the modules whose reads at import are known
         self._module_count = 0  # the size of sys.modules at the last `_add_modules`
         self.files: dict[str, str] = {}
 
@@ -74,9 +84,12 @@ class FileWatcher:
         if not self._roots:
             return function()
         result = self._watch(function, data=data)
-        if data and (earlier := {*self._named, *self.files.values()} - self._observed):
-            self.files |= _files_of_import(sorted(earlier))
-            self._observed.update(earlier, self.files.values())
+        if data:
+            modules = {*self._named, *self.files.values()}
+            loaded_unobserved = modules - self._observed
+            if loaded_unobserved:
+                self.files |= _files_of_import(sorted(loaded_unobserved))
+                self._observed.update(loaded_unobserved, self.files.values())
         return result
 
     def _watch(self, function: Callable[[], T], *, data: bool) -> T:
@@ -112,7 +125,7 @@ class FileWatcher:
         if replaced:
             self._written.add(path)  # what the code reads back is its own output
         elif path not in self._written and not path.startswith(_VOLATILE):
-            self.files.setdefault(path, "")
+            self.files.setdefault(path, _NO_MODULE)
 
     def _add_modules(self, new: Iterable[str]) -> None:
         """Add the new modules, and those that were loaded earlier and that the code refers to.
@@ -157,7 +170,7 @@ def _files_of_import(names: Sequence[str]) -> dict[str, str]:
             line, _, _ = after_marker.partition(b"\n")
             files: dict[str, str] = json.loads(line)
             return files
-    return {UNOBSERVED: ""}
+    return {UNOBSERVED: _NO_MODULE}
 
 
 def _running_modules() -> set[str]:
@@ -220,4 +233,5 @@ def _record_open(event: str, arguments: tuple[Any, ...]) -> None:
         if code.co_name == "<module>":
             break  # what a library reads at import is its own, whoever imports it
         frame = frame.f_back
-    _opened[-1][os.fsdecode(path), replaced, frozenset(callers)] = None
+    opened_file = _OpenedFile(os.fsdecode(path), replaced, frozenset(callers))
+    _opened[-1][opened_file] = None

@@ -50,12 +50,12 @@ def check_mutual_exclusion(
     exits: Counter[str] = Counter()
     contested = 0  # entries since a second node first entered
     lasted = False  # whether any critical section took time
-    for position, (at, node, seen, event) in enumerate(stream):
-        if kind_of(seen) == "Entered":
+    for position, (at, node, observation, event_id) in enumerate(stream):
+        if kind_of(observation) == "Entered":
             entries[node] += 1
             if len(entries) > 1:
                 contested += 1
-            inside.setdefault(node, (at, event))
+            inside.setdefault(node, (at, event_id))
             if len(inside) > 1:
                 holder = next(iter(inside))
                 _, holder_event = inside[holder]
@@ -64,10 +64,10 @@ def check_mutual_exclusion(
                 hint = "" if has_exit else f"{why}; no node ever emitted Left()"
                 evidence.count(EXCLUSION, contested)
                 return evidence.violate(
-                    EXCLUSION, why, (holder, node), at, (holder_event, event), explanation=hint
+                    EXCLUSION, why, (holder, node), at, (holder_event, event_id), explanation=hint
                 )
-        elif kind_of(seen) == "Left" or seen in STOPS:
-            if seen not in STOPS:
+        elif kind_of(observation) == "Left" or observation in STOPS:
+            if observation not in STOPS:
                 exits[node] += 1
             if exits[node] > entries[node]:
                 why = f"{node} emitted Left without Entered, so its critical section is unknown"
@@ -97,24 +97,29 @@ def _find_resumed_holder(stream: Sequence[ObservationRecord]) -> str | None:
     """
     depth: Counter[str] = Counter()  # open entries of each node's current incarnation
     inside: set[str] = set()
-    recovered_us: dict[str, int] = {}
-    left_us: dict[str, int] = {}
-    for at, node, seen, _ in stream:
-        if seen is NodeEvent.RECOVER:
+    recovered_us: dict[str, int] = {}  # when each node last recovered
+    left_us: dict[str, int] = {}  # when each node was last inside
+    for at, node, observation, _ in stream:
+        if observation is NodeEvent.RECOVER:
             recovered_us[node] = at
-        elif kind_of(seen) == "Entered":
+        elif kind_of(observation) == "Entered":
             depth[node] += 1
             inside.add(node)
-        elif kind_of(seen) == "Left" and not depth[node]:
-            if (since := recovered_us.get(node, at)) < at:
+        elif kind_of(observation) == "Left" and not depth[node]:  # an exit without an entry
+            since = recovered_us.get(node, at)
+            if since < at:  # the node may have been inside from its recovery until now
                 other_exits_us = [exit_us for other, exit_us in left_us.items() if other != node]
                 if inside or any(exit_us > since for exit_us in other_exits_us):
                     return node
                 left_us[node] = at
-        elif kind_of(seen) == "Left" or seen in STOPS:
-            if node in inside or seen not in STOPS:
+        elif observation in STOPS:
+            if node in inside:
                 left_us[node] = at
-            depth[node] = 0 if seen in STOPS else depth[node] - 1
+            depth[node] = 0
+            inside.discard(node)
+        elif kind_of(observation) == "Left":
+            left_us[node] = at
+            depth[node] -= 1
             inside.discard(node)
     return None
 
@@ -125,16 +130,20 @@ def _nested_exits(stream: Sequence[ObservationRecord]) -> set[int]:
     Only the outer ``Left`` distinguishes a re-entrant lock from a repeated ``Entered``.
     """
     nested: set[int] = set()
-    stacks: dict[str, list[list[int]]] = {}  # node → the exits since each of its open entries
-    for position, (_, node, seen, _) in enumerate(stream):
-        if seen in STOPS:
+    # Each node has a stack of its open entries. An entry is represented by the positions of the
+    # exits directly within it, which are known to be nested only once its own `Left` comes.
+    stacks: dict[str, list[list[int]]] = {}
+    for position, (_, node, observation, _) in enumerate(stream):
+        if observation in STOPS:
             stacks.pop(node, None)
-        elif kind_of(seen) == "Entered":
+        elif kind_of(observation) == "Entered":
             stacks.setdefault(node, []).append([])
-        elif kind_of(seen) == "Left" and (stack := stacks.get(node)):
-            nested.update(stack.pop())
+        elif kind_of(observation) == "Left" and (stack := stacks.get(node)):
+            inner_exits = stack.pop()
+            nested.update(inner_exits)
             if stack:
-                stack[-1].append(position)
+                exits_in_outer_entry = stack[-1]
+                exits_in_outer_entry.append(position)
     return nested
 
 

@@ -28,6 +28,13 @@ class _Access(NamedTuple):
     record: Record
 
 
+class _Write(NamedTuple):
+    """The interval in which a write took effect. Writes sort by their end."""
+
+    end_us: int
+    start_us: int
+
+
 def failed_and_stale_fractions(records: Iterable[Record], siblings: int = 0) -> dict[str, Any]:
     """Return the fractions of operations that did not succeed and of reads that were stale.
 
@@ -35,7 +42,7 @@ def failed_and_stale_fractions(records: Iterable[Record], siblings: int = 0) -> 
     It is returned as a fraction of successful reads. A fraction is None if its denominator is 0.
     """
     operations = list(records)
-    refused = sum(r.outcome is None or r.outcome.kind != "ok" for r in operations)
+    unsuccessful = sum(not _succeeded(record) for record in operations)  # pending ones too
     accesses_by_key: dict[Any, list[_Access]] = {}
     for record in operations:
         name, key, value = call_to_op_key_value(record.call)
@@ -47,7 +54,7 @@ def failed_and_stale_fractions(records: Iterable[Record], siblings: int = 0) -> 
         stale += _count_stale_reads(accesses)
     return {
         "operations": len(operations),
-        "refused": refused / len(operations) if operations else None,
+        "refused": unsuccessful / len(operations) if operations else None,
         "reads": reads,
         "stale": stale / reads if reads else None,
         "siblings": siblings / reads if reads else None,
@@ -68,21 +75,24 @@ def _latest_effect_time(record: Record) -> int:
 
 def _count_stale_reads(accesses: Sequence[_Access]) -> int:
     """Count the stale reads of one key."""
-    ends: dict[Any, int] = {None: -1}  # value → when the last write of it had ended
+    # When the last write of each value had ended. The initial value, None, predates the run.
+    written_us_by_value: dict[Any, int] = {None: -1}
     writes = []
     for name, value, record in accesses:
         if name in WRITES:
-            ends[value] = max(_latest_effect_time(record), ends.get(value, -1))
-            writes.append((_latest_effect_time(record), record.invoked_us))
+            end_us = _latest_effect_time(record)
+            written_us_by_value[value] = max(end_us, written_us_by_value.get(value, -1))
+            writes.append(_Write(end_us, record.invoked_us))
     writes.sort()
-    write_ends = [end for end, _ in writes]
+    write_ends = [write.end_us for write in writes]
     # latest_starts[i] is the latest start among the first i + 1 writes to end.
-    latest_starts = list(accumulate((start for _, start in writes), max))
+    latest_starts = list(accumulate((write.start_us for write in writes), max))
     count = 0
     for name, _, record in accesses:
         if name in READS and record.outcome is not None and _succeeded(record):
             n_ended = bisect_left(write_ends, record.invoked_us)
-            written_us = ends.get(record.outcome.value, _NEVER)
+            written_us = written_us_by_value.get(record.outcome.value, _NEVER)
+            # Stale if a write that ended before the read had started after the value was written.
             if n_ended > 0 and latest_starts[n_ended - 1] > written_us:
                 count += 1
     return count

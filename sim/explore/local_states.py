@@ -66,7 +66,7 @@ class LocalState(NamedTuple):
 
     slot: int  # the index of the node
     state: Snapshot | None
-    images: tuple[Image, ...] = ()
+    images: tuple[Image, ...] = ()  # disk contents; exactly one while the node is down
     timers: tuple[PendingTimer, ...] = ()
     called: int = 0
     waiting: int = -1
@@ -103,13 +103,16 @@ class LocalStateTable:
         start_watchdog()
         self.model = model
         self.names: tuple[NodeId, ...] = tuple(model.nodes)
+        # Three lists, indexed by id: the state, its hash, and a process for predicates to inspect.
         self.known: list[LocalState] = []
         self.hashes: list[int] = []
         self.ghosts: list[Any] = []  # a process in this state, or None if the node is down
-        self._numbers: dict[bytes, int] = {}
+        self._ids_by_digest: dict[bytes, int] = {}
         # One scratch process per node. A state is restored into it before each handler runs.
-        self._work = [self.new_process(node) for node in self.names]
-        self._derived: dict[int, tuple[object, ...]] = {}  # parameters after on_start, by id(part)
+        self._scratch_processes = [self.new_process(node) for node in self.names]
+        # The parameters that the first on_start left in each scratch process and in each of its
+        # inner processes. These objects are reused, so `id()` identifies them.
+        self._derived_parameters: dict[int, tuple[object, ...]] = {}
         self.budget = Budget()  # a step has exponentially many outcomes in its number of choices
         self.runs = 0  # handler invocations
         self._all = frozenset(self.names)
@@ -120,36 +123,38 @@ class LocalStateTable:
         given = self.model.nodes[node]
         return recovered(given, {**durable_state(given), **self.model.start.get(node, {})})
 
-    # -- numbers ------------------------------------------------------------------------------
+    # -- ids ----------------------------------------------------------------------------------
 
     def intern(self, local: LocalState) -> int:
         """Return the id of a local state, assigning one if it is new."""
-        key = hash_to_16_bytes(_local_state_as_tuples(local))
-        local_id = self._numbers.get(key)
+        digest = hash_to_16_bytes(_local_state_as_tuples(local))
+        local_id = self._ids_by_digest.get(digest)
         if local_id is None:
             local_id = len(self.known)
-            self._numbers[key] = local_id
+            self._ids_by_digest[digest] = local_id
             self.known.append(local)
-            self.ghosts.append(self.rebuild_process(local))
-            self.hashes.append(self._hash(local, key))
+            process = self.rebuild_process(local)
+            self.ghosts.append(process)
+            self.hashes.append(self._hash(local, digest, process))
         return local_id
 
-    def _hash(self, local: LocalState, key: bytes) -> int:
+    def _hash(self, local: LocalState, digest: bytes, process: Any) -> int:
+        """Hash a local state. If the model has a ``view``, that stands in for the snapshot."""
         if self.model.view is None or local.state is None:
-            return int.from_bytes(key, "little")
+            return int.from_bytes(digest, "little")
         return hash_to_int128(
             "local",
             _local_state_as_tuples(local._replace(state=None)),
-            self.model.view(self.ghosts[-1]),  # the process that `intern` has just appended
+            self.model.view(process),
         )
 
     def rebuild_process(self, local: LocalState) -> Any:
         """Rebuild a node's process object from a stored state; return None if the node is down."""
         if local.state is None:
             return None
-        work = self._work[local.slot]
-        process = recovered(work, {})
-        for copy, original in zip(_parts(process), _parts(work), strict=True):
+        scratch = self._scratch_processes[local.slot]
+        process = recovered(scratch, {})
+        for copy, original in zip(_parts(process), _parts(scratch), strict=True):
             spec = spec_of(type(copy))
             spec.write_parameters(copy, spec.read_parameters(original))  # as on_start derived them
         restore(process, local.state)
@@ -168,7 +173,7 @@ class LocalStateTable:
         for part in _parts(process):
             spec = spec_of(type(part))
             now = spec.read_parameters(part)
-            first = self._derived.setdefault(id(part), now)
+            first = self._derived_parameters.setdefault(id(part), now)
             for name, was, value in zip(spec.params, first, now, strict=True):
                 is_comparable = type(value).__eq__ is not object.__eq__
                 if was is not value and was != value and (is_comparable or value is None):
@@ -186,7 +191,7 @@ class LocalStateTable:
         assert before.state is not None
         script: list[int] = []  # the option that each `ctx.choose` picks in the next run
         while True:
-            process = self._work[before.slot]
+            process = self._scratch_processes[before.slot]
             restore(process, before.state)
             if type(event) is Start:
                 for part in _parts(process):
@@ -219,8 +224,9 @@ class LocalStateTable:
     def _refuse_early_messages(self, process: Any, effects: tuple[Effect, ...]) -> None:
         """Raise FieldError if a message's ``depends_on`` would allow executions that are left out.
 
-        A step of the model is durable at once. That hides nothing unless a crash can undo a step
-        whose message has left, or links keep the order that such a message breaks.
+        With ``depends_on``, a message may leave before its step is durable, whereas in the model
+        every step is durable at once. The model would then miss two things: a crash that undoes a
+        step whose message has left, and a message that overtakes an earlier one on a FIFO link.
         """
         for effect in effects:
             if type(effect) is not Send or dependencies_of(process, effect.message) is None:
@@ -286,7 +292,7 @@ class LocalStateTable:
 
     def recovery_transitions(self, local: LocalState) -> Iterator[LocalTransition]:
         """Restart a node from its disk contents and return the possible outcomes."""
-        process = recovered(self._work[local.slot], dict(local.images[0]))
+        process = recovered(self._scratch_processes[local.slot], dict(local.images[0]))
         return self.handler_transitions(local._replace(state=snapshot(process), images=()), Start())
 
 

@@ -84,12 +84,16 @@ def interpret_padding(history: History, cells: Iterable[tuple[str, str]]) -> Pad
             in_collections.update(integers)
         else:
             in_own_cells.update(integers)
+    # A file with both 007 and 7 may mean two things by them, so its cells stay text. That is a
+    # guess only if a padded number has a cell of its own: in a collection, it is always a number.
     if differ_only_in_padding(in_own_cells | in_collections):
-        return PaddingInterpretation(numeric, is_ambiguous=any(map(is_padded, in_own_cells)))
+        has_padded_cell = any(map(is_padded, in_own_cells))
+        return PaddingInterpretation(numeric, is_ambiguous=has_padded_cell)
     # In a list, 01 is a number. A file with `write 01` and `cas [01 02]` means the same by both.
     # No distinction is lost by converting its cells, since each number has only one spelling.
     if any(map(is_padded, in_collections)) and in_own_cells & in_collections:
         return PaddingInterpretation(DATA_COLUMNS, is_ambiguous=False)
+    # Otherwise the cells stay text. Each number has one spelling, so equality is unaffected.
     return PaddingInterpretation(numeric, is_ambiguous=False)
 
 
@@ -100,6 +104,8 @@ def _numeric_columns(history: History) -> tuple[str, ...]:
     acquires = [operation for operation in history if operation.op == "acquire"]
     if not any(is_padded(operation.result) for operation in acquires):
         return ()
+    # The result of an acquire is a token. The column `value` names owners, which may be text. In a
+    # history without owners, it can only hold the token that a release passes back.
     has_owners = any(operation.value is not None for operation in acquires)
     return ("result",) if has_owners else ("value", "result")
 
@@ -108,7 +114,8 @@ def _is_counter(history: History) -> bool:
     """Return whether the history adds and reads single numbers; a set's reads return lists."""
     if set(history.names()) - {"read"} != {"add"}:
         return False
-    # Once a read has shown the type, it does not matter how an add is acknowledged.
+    # The results of reads tell a counter from a set. An add may return anything, such as "ok", so
+    # its result counts only if no read has one.
     reads = [operation for operation in history if operation.op == "read"]
     results = [read.result for read in reads if read.result is not None]
     if not results:

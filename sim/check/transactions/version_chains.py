@@ -42,34 +42,37 @@ class Chains:
 
 def build_version_chains(key: Key) -> Chains:
     """Group a key's writers into chains of consecutive versions, assuming no lost updates."""
-    writers = dict.fromkeys([*key.order, *key.others])
+    unchained = dict.fromkeys([*key.order, *key.others])  # the writers in no chain yet
     # Maps each writer to the transaction that read its version and then overwrote it.
-    replaced = {
+    overwritten_by = {
         before: reader
         for before, readers in key.readers.items()
         for reader in readers
-        if reader in writers
+        if reader in unchained
     }
     chains = Chains(key, [INITIAL_WRITER, *key.order])
     for writer in chains.first:
-        writers.pop(writer, None)
-    _extend_chain(chains.first, replaced, writers)
-    # `writers` now holds those in no chain yet. Start chains at the ones that follow no other
-    # writer. Any that remain after that form cycles, which are cut at an arbitrary writer.
-    successors = frozenset(replaced.values())
-    heads = [writer for writer in writers if writer not in successors]
-    for head in [*heads, *writers]:
-        if head in writers:
-            del writers[head]
+        unchained.pop(writer, None)
+    _extend_chain(chains.first, overwritten_by, unchained)
+    # Start chains at the writers that follow no other writer. Any that remain after that form
+    # cycles, which are cut at an arbitrary writer.
+    successors = frozenset(overwritten_by.values())
+    heads = [writer for writer in unchained if writer not in successors]
+    possible_heads = [*heads, *unchained]
+    for head in possible_heads:
+        if head in unchained:  # no earlier chain has taken it
+            del unchained[head]
             chains.others.append([head])
-            _extend_chain(chains.others[-1], replaced, writers)
+            _extend_chain(chains.others[-1], overwritten_by, unchained)
     return chains
 
 
-def _extend_chain(chain: list[int], replaced: dict[int, int], left: dict[int, None]) -> None:
-    # `left` holds the writers in no chain yet. INITIAL_WRITER is never one, so it ends the chain.
-    while (following := replaced.get(chain[-1], INITIAL_WRITER)) in left:
-        del left[following]
+def _extend_chain(
+    chain: list[int], overwritten_by: dict[int, int], unchained: dict[int, None]
+) -> None:
+    # INITIAL_WRITER is never in `unchained`, so it ends the chain.
+    while (following := overwritten_by.get(chain[-1], INITIAL_WRITER)) in unchained:
+        del unchained[following]
         chain.append(following)
 
 
@@ -95,22 +98,27 @@ def find_lost_updates(versions: Versions) -> list[Anomaly]:
 
 def build_known_dependency_graph(versions: Versions, keys: list[Chains], split: bool) -> Graph:
     """Build the graph of the dependencies that hold under every possible version order."""
+    # With `split`, for snapshot isolation, a transaction has a vertex for its start (its reads) and
+    # one for its commit (its writes). Writers of one key cannot overlap, so a ww edge leads from
+    # the commit of one to the start of the next. Without `split`, the two vertices are the same.
     graph = Graph(len(versions.transactions), split)
     for chains in keys:
         key, last = chains.key, chains.first[-1]
         add_write_read_edges(graph, key)
         ww, rw = Reason("ww", key.name), Reason("rw", key.name)
-        for chain in (chains.first, *chains.others):
+        later_chains = chains.others
+        for chain in (chains.first, *later_chains):
             for before, after in pairwise(chain):
                 add_overwrite_edges(graph, chains, before, after, ww, rw)
         observed = frozenset(key.order)
-        for writer in key.others:
+        unordered_writers = key.others
+        for writer in unordered_writers:
             if writer in observed:  # its unread appends follow those of later writers: a G0 cycle
                 graph.add_edge(
                     graph.vertex_for_writes(key.order[-1]), graph.vertex_for_reads(writer), ww
                 )
-        if chains.others:
-            heads = [chain[0] for chain in chains.others]
+        if later_chains:  # each of them comes after the last version of the first chain
+            heads = [chain[0] for chain in later_chains]
             if last != INITIAL_WRITER:
                 add_all_to_all_edges(
                     graph,

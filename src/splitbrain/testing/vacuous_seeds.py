@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Generator
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple, TypedDict
 
 import pytest
 
@@ -33,6 +33,28 @@ _LABEL = "splitbrain_vacuous"  # on a case that was skipped as vacuous
 _ROWS = "splitbrain_rows"  # on every case: the rules that its runs tested
 
 
+# A test may skip at most a quarter of its cases as vacuous. The two dicts below carry what is
+# needed to enforce that limit, and the required rules, over all of its cases.
+
+
+class _SkipLabel(TypedDict):
+    """The attribute `_LABEL` of a report."""
+
+    test: str  # the id of the test's first case
+    limit: int  # how many of the test's cases may be skipped
+    seed: int
+    why: str
+
+
+class _CaseSummary(TypedDict):
+    """The attribute `_ROWS` of a report."""
+
+    test: str  # the id of the test's first case
+    cases: int  # how many cases the test has
+    rows: list[Row]  # one for each run, as in a campaign's results: the rules that it tested
+    notes: list[str]  # about invariants that cannot fail; each is printed as a `REMARK`
+
+
 class _Case(NamedTuple):
     """What one case of a test has reported. Only the last case has notes."""
 
@@ -46,21 +68,24 @@ class VacuousSeeds:
 
     def __init__(self, parameter: str) -> None:
         self._parameter = parameter
-        self._labels: dict[str, dict[str, Any]] = {}  # by the id of a case
-        self._seeds: dict[str, list[int]] = {}  # by the id of a test's first case
         self._cases: dict[object, list[str]] = defaultdict(list)  # by `_apart_from_seed`
-        self._rows: dict[str, list[Row]] = defaultdict(list)  # by the id of a case
-        self._reported: dict[str, list[_Case]] = defaultdict(list)  # by first case
-        self._trials: dict[str, InvariantTrials] = {}  # by first case
+        # A case is identified by its node id, and a test by that of its first case.
+        # In the process that runs the cases:
+        self._label_by_case: dict[str, _SkipLabel] = {}
+        self._rows_by_case: dict[str, list[Row]] = defaultdict(list)
+        self._trials_by_test: dict[str, InvariantTrials] = {}
+        # In the process that receives all reports:
+        self._skipped_seeds_by_test: dict[str, list[int]] = {}
+        self._reported_by_test: dict[str, list[_Case]] = defaultdict(list)
 
     def add(self, item: pytest.Item, run: RunResult) -> None:
         """Record which rules a run tested, and which invariants."""
         from splitbrain.search.campaign.invariant_trials import InvariantTrials
         from splitbrain.search.campaign.tally import rule_fields
 
-        self._rows[item.nodeid].append(rule_fields(run))
+        self._rows_by_case[item.nodeid].append(rule_fields(run))
         first_case = self._cases_of_test(item)[0]
-        self._trials.setdefault(first_case, InvariantTrials()).add_run(run)
+        self._trials_by_test.setdefault(first_case, InvariantTrials()).add_run(run)
 
     def skip_if_tolerable(self, item: pytest.Item, run: RunResult) -> None:
         """Skip the case of a vacuous run, unless its test has too few seeds to tolerate one."""
@@ -72,8 +97,8 @@ class VacuousSeeds:
         limit = tolerated_vacuous_runs(len(cases))
         if limit and not item.get_closest_marker("xfail"):
             why = printable(f"{run.scenario.name}, seed {run.seed}: unknown: {run.verdict.why}")
-            label = {"test": cases[0], "limit": limit, "seed": run.seed, "why": why}
-            self._labels[item.nodeid] = label
+            label: _SkipLabel = {"test": cases[0], "limit": limit, "seed": run.seed, "why": why}
+            self._label_by_case[item.nodeid] = label
             pytest.skip(why)
 
     def skip_if_among_others(self, item: pytest.Item, run: RunResult) -> None:
@@ -101,7 +126,7 @@ class VacuousSeeds:
     def _invariant_notes(self, last_case: pytest.Item) -> list[str]:
         """Name the invariants of a test that cannot fail."""
         cases = self._cases_of_test(last_case)
-        trials = self._trials.pop(cases[0], None)
+        trials = self._trials_by_test.pop(cases[0], None)
         if trials is None:
             return []
         from splitbrain.search.campaign.invariant_trials import MIN_RUNS
@@ -121,12 +146,17 @@ class VacuousSeeds:
         is_outcome = report.when == "call" or (report.when == "setup" and not report.passed)
         if is_outcome and self._parameter in getattr(item, "fixturenames", ()):
             cases = self._cases_of_test(item)
-            rows = self._rows.pop(item.nodeid, [])
+            rows = self._rows_by_case.pop(item.nodeid, [])
             is_last = item.nodeid == cases[-1]
             notes = self._invariant_notes(item) if is_last and not report.failed else []
-            summary = {"test": cases[0], "cases": len(cases), "rows": rows, "notes": notes}
+            summary: _CaseSummary = {
+                "test": cases[0],
+                "cases": len(cases),
+                "rows": rows,
+                "notes": notes,
+            }
             setattr(report, _ROWS, summary)
-        if (label := self._labels.pop(item.nodeid, None)) and report.skipped:
+        if (label := self._label_by_case.pop(item.nodeid, None)) and report.skipped:
             setattr(report, _LABEL, label)
             line_number = (item.location[1] or 0) + 1  # `location` counts from 0
             report.longrepr = str(item.path), line_number, label["why"]  # pytest's form for a skip
@@ -136,14 +166,14 @@ class VacuousSeeds:
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
         """Turn the case that exceeds a limit into a failure, before other plugins see it."""
         if label := getattr(report, _LABEL, None):
-            seeds = self._seeds.setdefault(label["test"], [])
+            seeds = self._skipped_seeds_by_test.setdefault(label["test"], [])
             seeds.append(label["seed"])
             if len(seeds) > label["limit"]:
                 report.outcome = "failed"
                 listed = ", ".join(map(str, sorted(seeds)))
                 report.longrepr = f"{label['why']}\n{TOO_MANY}: {listed}"
         if summary := getattr(report, _ROWS, None):
-            reported = self._reported[summary["test"]]
+            reported = self._reported_by_test[summary["test"]]
             reported.append(_Case(summary["rows"], summary["notes"], report.failed))
             if len(reported) == summary["cases"] and not report.failed:
                 _require_coverage(report, [row for case in reported for row in case.rows])

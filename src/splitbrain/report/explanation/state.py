@@ -24,6 +24,9 @@ _MAX_CELLS = 4
 _MAX_GROUPS = 6
 _VALUE_WIDTH = 70
 
+# A `Cell` is a part of a node's state: (the path of a field, a map key or log index within it). The
+# key is None for a field as a whole. Of `Candidates`, this module mainly uses the trace's events,
+# the servers and the witness, which holds the nodes, fields and keys that the check has named.
 _CellsByNode = Mapping[str, Mapping[Cell, Any]]
 
 
@@ -65,16 +68,16 @@ class _ChangeCollector:
         self._last_crashes: dict[str, _Crash] = {}
         # For each event whose changes are shown, the chosen event that shows them. The trace
         # records a disk's losses in the `recover` event. Show them in the `start` after it.
-        self._shown_in = {event_id: event_id for event_id in chosen}
+        self._showing_event = {event_id: event_id for event_id in chosen}
         for event_id in chosen:
             event = candidates.events[event_id]
             if event["kind"] == "start" and event["cause"] not in self.changes_by_event:
-                self._shown_in[event["cause"]] = event_id
+                self._showing_event[event["cause"]] = event_id
 
     def apply(self, event: Event) -> None:
         """Apply the next event to the state, and record its changes if they are shown."""
         node = event["node"]
-        if event["id"] not in self._shown_in and event["kind"] not in ("crash", "start"):
+        if event["id"] not in self._showing_event and event["kind"] not in ("crash", "start"):
             self.replay.apply(event)
             return
         old_fields = copy_value(self.replay.fields(node))
@@ -94,9 +97,14 @@ class _ChangeCollector:
                 crash.fields_before.pop(field, None)
 
     def _record(self, event: Event, field: str, old: Any, new: Any) -> None:
-        """Record the change of one field."""
+        """Record the change of one field.
+
+        A crash loses a volatile collection, and the restart often rebuilds most of it. The step
+        that does so is compared with the value before the crash, and the loss that was recorded for
+        the crash may then be withdrawn. That is why this also runs for a start that is not shown.
+        """
         node = event["node"]
-        is_shown = event["id"] in self._shown_in
+        is_shown = event["id"] in self._showing_event
         is_durable = field in self._initial_states.get(node, {}).get("durable", ())
         # Whether this event sets the field up afresh, as a restart does.
         is_reset = old in (ABSENT, REMOVED) or (event["kind"] == "start" and not is_durable)
@@ -114,7 +122,8 @@ class _ChangeCollector:
                     self._discard_changes(crash.event_id, field)
 
         if is_shown:
-            changes = self.changes_by_event[self._shown_in[event["id"]]]
+            showing_event = self._showing_event[event["id"]]
+            changes = self.changes_by_event[showing_event]
             whole_field: Cell = (field, None)
             for change in differences(whole_field, field, _or_absent(old), _or_absent(new)):
                 changes.append(
