@@ -117,13 +117,20 @@ def test_call_with_timeout_interrupts_a_slow_call() -> None:
 
 
 def test_call_is_not_charged_for_time_before_its_start(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Run one round of the watchdog's loop in this thread, with a scripted clock.
+
+    The round lasts from 0 s to 1 s. A call that may take 0.5 s begins at 0.875 s, and so uses only
+    0.125 s of its time.
+    """
     watchdog.stop_watchdog()
-    times = iter([0.875, 0.0, 1.0])  # the call's start, then two samples
-    stops = iter([False, True])
+    call_start_s, round_start_s, round_end_s = 0.875, 0.0, 1.0
+    times = iter([call_start_s, round_start_s, round_end_s])  # in the order in which they are read
+    stops = iter([False, True])  # the loop is asked to stop before its second round
     monkeypatch.setattr(watchdog, "time", SimpleNamespace(monotonic=lambda: next(times)))
     monkeypatch.setattr(watchdog, "_stop_requested", SimpleNamespace(wait=lambda _: next(stops)))
     monkeypatch.setattr(watchdog, "_steps", set())
-    monkeypatch.setattr(watchdog, "_calls", {0: (deadline := watchdog._Deadline(0.5))})
+    deadline = watchdog._Deadline(left_s=0.5)
+    monkeypatch.setattr(watchdog, "_calls", {0: deadline})  # by thread id
     watchdog._monitor()
     assert (deadline.left_s, deadline.interrupts) == (0.375, 0)
 
@@ -142,6 +149,8 @@ def test_watchdog_thread_stops_before_a_fork() -> None:
     hang()  # it is awake again
 
 
+# The first hole is the statement that hangs, and the second is the one that calls `step`. The names
+# are those of earlier releases: `mortal` is now `kill_on_hang`, and `watch` is `start_watchdog`.
 PROGRAM = """
 import sys, threading, time
 from splitbrain import watchdog
@@ -159,7 +168,9 @@ with watchdog.mortal(sys.stderr):
     watchdog.watch()
     {}
 """
-STUCK = "in step\n"
+STUCK = "in step\n"  # from the stack that is dumped before the kill
+INTERRUPTED = 7  # the exit code of PROGRAM if it catches Overrun
+KILLED = -27  # by SIGPROF
 
 
 @pytest.mark.slow
@@ -167,10 +178,15 @@ STUCK = "in step\n"
 @pytest.mark.parametrize(
     ("does", "where", "code", "says"),
     [
-        ("time.sleep(1000)", "step()", 7, ""),
-        ("threading.Lock().acquire() and threading.Event().wait()", "step()", 7, ""),
-        ("9 ** 9 ** 9", "step()", -27, STUCK),
-        ("time.sleep(1000)", "t = threading.Thread(target=step); t.start(); t.join()", -27, STUCK),
+        ("time.sleep(1000)", "step()", INTERRUPTED, ""),
+        ("threading.Lock().acquire() and threading.Event().wait()", "step()", INTERRUPTED, ""),
+        ("9 ** 9 ** 9", "step()", KILLED, STUCK),
+        (
+            "time.sleep(1000)",
+            "t = threading.Thread(target=step); t.start(); t.join()",
+            KILLED,
+            STUCK,
+        ),
     ],
 )
 def test_uninterruptible_thread_kills_the_process(
@@ -231,16 +247,19 @@ def test_quitting_pdb_is_not_blamed_on_the_protocol(monkeypatch: pytest.MonkeyPa
 
 def test_samples_identify_a_call_without_keeping_its_locals_alive():
     @watchdog.one_step
-    def sampled_step(before):
-        local, me = threading.Event(), threading.get_ident()
-        first = watchdog._steps_in({me: sys._getframe()}, before)
-        second = watchdog._steps_in({me: sys._getframe()}, first)
-        assert second[me] is first[me] is not before.get(me)
+    def sampled_step(earlier_sample):
+        local = threading.Event()  # any object that can have a weak reference
+        thread = threading.get_ident()
+        # A sample maps each thread to the deadline of the call that it is in.
+        first = watchdog._steps_in({thread: sys._getframe()}, earlier_sample)
+        second = watchdog._steps_in({thread: sys._getframe()}, first)
+        assert second[thread] is first[thread]  # the same call keeps its deadline
+        assert first[thread] is not earlier_sample.get(thread)  # a new call gets a new one
         return second, weakref.ref(local)
 
-    steps, local = sampled_step({})
-    assert local() is None
-    sampled_step(steps)
+    sample, weak_local = sampled_step({})
+    assert weak_local() is None
+    sampled_step(sample)
 
 
 STRESS = """

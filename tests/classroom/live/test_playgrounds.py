@@ -17,6 +17,15 @@ from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.sim.validation import FieldError
 from tests.classroom.live.rooms import act, room_of
 
+# `room_of(name)` opens a playground, and `act(room, action, us)` performs a user's action at that
+# simulated time. A session has a branch for each variant of the run, and `session.course` is the
+# current branch's run. `SessionStore.take_up` restores a saved session, as a restarted server does.
+
+
+def texts_of(line):
+    """Return the successive texts of a line of narration, which is reworded as the run goes on."""
+    return [text for _since_us, _to_us, text in line["wordings"]]
+
 
 @pytest.mark.moderate
 @pytest.mark.parametrize("core", STARTER_PROTOCOLS, ids=lambda core: core.name)
@@ -39,11 +48,10 @@ def test_changed_parameters_keep_the_actions_and_survive_a_restart(tmp_path):
     resumed = Session(PLAYGROUNDS["heartbeat"].scenario())
     assert SessionStore(tmp_path).take_up(resumed)
     scenarios = [branch.scenario.raw for branch in resumed.branches.values()]
-    assert [[fault["crash"] for fault in raw["faults"]] for raw in scenarios[3:]] == [
-        ["n2"],
-        ["n3"],
-    ]
-    for raw in scenarios[3:]:
+    with_both_changes = scenarios[3:]  # the earlier branches predate the second change
+    crashes = [[fault["crash"] for fault in raw["faults"]] for raw in with_both_changes]
+    assert crashes == [["n2"], ["n3"]]
+    for raw in with_both_changes:
         assert raw["parameters"]["detectors"]["fixed"]["timeout"] == "5s"
         assert raw["link"]["loss"] == "10%"
 
@@ -70,8 +78,8 @@ def test_raft_request_goes_to_the_chosen_server_even_after_a_leader_hint():
     room = room_of("raft")
     for value, (client, us) in enumerate((("c1", 400_000), ("c1", 500_000), ("c4", 600_000))):
         act(room, {"client": client, "put": ["x", value]}, us)
-    outcomes = [one.outcome for one in room.session.course.cluster.history]
-    assert [one.value for one in outcomes[:2]] == ["not-leader"] * 2
+    outcomes = [operation.outcome for operation in room.session.course.cluster.history]
+    assert [outcome.value for outcome in outcomes[:2]] == ["not-leader"] * 2
     assert outcomes[2].kind == "ok"  # n4 leads
 
 
@@ -140,14 +148,9 @@ def test_participant_that_is_still_in_doubt_is_narrated_apart_from_the_others():
         1000,
     )
     act(room, {"partition": [["n3"]]}, 250_000)
-    (line,) = [
-        line
-        for line in room.data().page.about["narration"]
-        if " in doubt about" in line["wordings"][0][2]
-    ]
-    assert (
-        line["wordings"][-1][2] == "n2, n4 are in doubt about T1 for 200ms; n3 is in doubt about T1"
-    )
+    narration = room.data().page.about["narration"]
+    (line,) = [line for line in narration if " in doubt about" in texts_of(line)[0]]
+    assert texts_of(line)[-1] == "n2, n4 are in doubt about T1 for 200ms; n3 is in doubt about T1"
 
 
 def test_network_condition_replaces_the_earlier_one_and_leaves_the_past_alone():

@@ -25,17 +25,19 @@ THREE = Configuration(("n1", "n2", "n3"))
 
 
 def test_groups_are_sorted_and_free_of_repetitions() -> None:
-    made = Configuration(frozenset({"n3", "n1", "n2"}), ["l2", "l1", "l2"])
-    assert made == Configuration(("n1", "n2", "n3"), ("l1", "l2"))
-    assert hash(made) == hash(Configuration(["n2", "n3", "n1"], ("l1", "l2")))
-    assert made.voters == ("n1", "n2", "n3") and made.learners == ("l1", "l2")
+    configuration = Configuration(voters=frozenset({"n3", "n1", "n2"}), learners=["l2", "l1", "l2"])
+    assert configuration == Configuration(voters=("n1", "n2", "n3"), learners=("l1", "l2"))
+    assert hash(configuration) == hash(
+        Configuration(voters=["n2", "n3", "n1"], learners=("l1", "l2"))
+    )
+    assert configuration.voters == ("n1", "n2", "n3") and configuration.learners == ("l1", "l2")
 
 
 def test_a_configuration_is_a_value_that_messages_and_traces_can_hold() -> None:
-    made = THREE.enter_joint(True, [AddVoter("n4"), AddLearner("n1")])
-    assert describe_mutability(made) is None
-    assert pickle.loads(pickle.dumps(made)) == made == replace(made)
-    assert to_json_data(made) == {
+    configuration = THREE.enter_joint(auto_leave=True, changes=[AddVoter("n4"), AddLearner("n1")])
+    assert describe_mutability(configuration) is None
+    assert pickle.loads(pickle.dumps(configuration)) == configuration == replace(configuration)
+    assert to_json_data(configuration) == {
         "$": "Configuration",
         "voters": ["n2", "n3", "n4"],
         "learners": [],
@@ -43,22 +45,34 @@ def test_a_configuration_is_a_value_that_messages_and_traces_can_hold() -> None:
         "learners_next": ["n1"],
         "auto_leave": True,
     }
-    assert digest(made) != digest(replace(made, auto_leave=False))
+    assert digest(configuration) != digest(replace(configuration, auto_leave=False))
 
 
 def test_members_voters_and_learners() -> None:
-    made = Configuration(("n5", "n1"), ("n4",), ("n1", "n2", "n3"), ("n3",))
-    assert made.is_joint and not THREE.is_joint
-    assert made.members() == ("n1", "n2", "n3", "n4", "n5")
-    assert [n for n in made.members() if made.is_voter(n)] == ["n1", "n2", "n3", "n5"]
-    assert made.learners == ("n4",)
-    assert "n4" in made and "n3" in made and "n9" not in made
+    configuration = Configuration(
+        voters=("n5", "n1"),
+        learners=("n4",),
+        voters_outgoing=("n1", "n2", "n3"),
+        learners_next=("n3",),
+    )
+    assert configuration.is_joint and not THREE.is_joint
+    assert configuration.members() == ("n1", "n2", "n3", "n4", "n5")
+    voters = [node for node in configuration.members() if configuration.is_voter(node)]
+    assert voters == ["n1", "n2", "n3", "n5"]
+    assert configuration.learners == ("n4",)
+    assert "n4" in configuration and "n3" in configuration and "n9" not in configuration
     assert THREE.members() == THREE.voters and Configuration().members() == ()
 
 
 def test_the_text_shows_both_halves() -> None:
-    made = Configuration(("n5", "n1"), ("n4",), ("n1", "n3"), ("n3",), True)
-    assert str(made) == "(n1 n5)&&(n1 n3) learners=(n4) learners_next=(n3) auto_leave"
+    configuration = Configuration(
+        voters=("n5", "n1"),
+        learners=("n4",),
+        voters_outgoing=("n1", "n3"),
+        learners_next=("n3",),
+        auto_leave=True,
+    )
+    assert str(configuration) == "(n1 n5)&&(n1 n3) learners=(n4) learners_next=(n3) auto_leave"
     assert (str(THREE), str(Configuration())) == ("(n1 n2 n3)", "()")
 
 
@@ -67,13 +81,13 @@ def test_the_text_shows_both_halves() -> None:
 
 def test_a_simple_change_differs_in_one_voter() -> None:
     four = THREE.apply_simple_change([AddVoter("n4"), AddLearner("l1")])
-    assert four == Configuration(("n1", "n2", "n3", "n4"), ("l1",))
+    assert four == Configuration(voters=("n1", "n2", "n3", "n4"), learners=("l1",))
     assert four.apply_simple_change([Remove("n1"), Remove("l1")]) == Configuration(
         ("n2", "n3", "n4")
     )
     assert four.apply_simple_change([AddVoter("l1")]).voters == ("l1", "n1", "n2", "n3", "n4")
     assert four.apply_simple_change([AddLearner("n2")]) == Configuration(
-        ("n1", "n3", "n4"), ("l1", "n2")
+        voters=("n1", "n3", "n4"), learners=("l1", "n2")
     )
 
 
@@ -87,7 +101,7 @@ def test_first_voter_can_join_an_empty_configuration() -> None:
 )
 def test_redundant_changes_are_no_ops(changes: tuple[Any, ...]) -> None:
     assert THREE.apply_simple_change(changes) == THREE
-    assert THREE.enter_joint(False, changes).leave_joint() == THREE
+    assert THREE.enter_joint(auto_leave=False, changes=changes).leave_joint() == THREE
 
 
 # §4.3
@@ -95,17 +109,20 @@ def test_redundant_changes_are_no_ops(changes: tuple[Any, ...]) -> None:
 
 def test_joint_consensus_replaces_any_number_of_voters() -> None:
     new = [AddVoter("n7"), AddVoter("n8"), AddVoter("n9"), *map(Remove, THREE.voters)]
-    joint = THREE.enter_joint(True, new)
-    assert joint == Configuration(("n7", "n8", "n9"), (), THREE.voters, (), True)
+    joint = THREE.enter_joint(auto_leave=True, changes=new)
+    assert joint == Configuration(
+        voters=("n7", "n8", "n9"), voters_outgoing=THREE.voters, auto_leave=True
+    )
     assert joint.leave_joint() == Configuration(("n7", "n8", "n9"))
 
 
 def test_a_demoted_voter_is_a_learner_only_after_the_joint_configuration() -> None:
-    joint = THREE.enter_joint(False, [AddLearner("n1"), AddLearner("l1")])
+    joint = THREE.enter_joint(auto_leave=False, changes=[AddLearner("n1"), AddLearner("l1")])
     assert (joint.learners, joint.learners_next) == (("l1",), ("n1",))
     assert joint.is_voter("n1") and "n1" not in joint.learners
-    assert joint.leave_joint() == Configuration(("n2", "n3"), ("l1", "n1"))
-    assert THREE.enter_joint(False, [AddLearner("n1"), AddVoter("n1")]).learners_next == ()
+    assert joint.leave_joint() == Configuration(voters=("n2", "n3"), learners=("l1", "n1"))
+    restored = THREE.enter_joint(auto_leave=False, changes=[AddLearner("n1"), AddVoter("n1")])
+    assert restored.learners_next == ()
 
 
 # Errors say what was given, what is allowed and what to try.
@@ -122,30 +139,47 @@ def test_a_demoted_voter_is_a_learner_only_after_the_joint_configuration() -> No
             lambda: THREE.apply_simple_change([Remove(n) for n in THREE.voters]),
             "removed all voters .*keep",
         ),
-        (lambda: THREE.enter_joint(True, [Remove(n) for n in THREE.voters]), "removed all voters"),
         (
-            lambda: THREE.enter_joint(True, ()).apply_simple_change([]),
+            lambda: THREE.enter_joint(auto_leave=True, changes=[Remove(n) for n in THREE.voters]),
+            "removed all voters",
+        ),
+        (
+            lambda: THREE.enter_joint(auto_leave=True, changes=()).apply_simple_change([]),
             r"\(n1 n2 n3\)&&.* is joint: no change",
         ),
-        (lambda: THREE.enter_joint(True, ()).enter_joint(True, ()), "already: call leave_joint"),
-        (lambda: Configuration().enter_joint(True, [AddVoter("n1")]), "without voters .* first"),
+        (
+            lambda: THREE.enter_joint(auto_leave=True, changes=()).enter_joint(
+                auto_leave=True, changes=()
+            ),
+            "already: call leave_joint",
+        ),
+        (
+            lambda: Configuration().enter_joint(auto_leave=True, changes=[AddVoter("n1")]),
+            "without voters .* first",
+        ),
         (lambda: Configuration().apply_simple_change([AddLearner("n1")]), "removed all voters"),
         (lambda: THREE.leave_joint(), r"\(n1 n2 n3\) is not joint"),
         (lambda: THREE.apply_simple_change(["n4"]), "'n4' is not a change; give AddVoter"),
-        (lambda: THREE.enter_joint(True, [AddVoter]), "is not a change"),
+        (lambda: THREE.enter_joint(auto_leave=True, changes=[AddVoter]), "is not a change"),
         (
             lambda: Configuration("n1"),
             r"voters='n1' is invalid, expected: a sequence of node names, such as \('n1',\)",
         ),
         (lambda: Configuration(("n1", "")), "a node's name must not be empty"),
-        (lambda: Configuration(("n1",), ("n1",)), "n1 is a learner and a voter"),
-        (lambda: Configuration(("n1",), ("n2",), ("n2",)), "n2 is a learner and a voter"),
-        (lambda: Configuration(("n1",), (), ("n1",), ("n1",)), "n1 is in learners_next, but stays"),
+        (lambda: Configuration(voters=("n1",), learners=("n1",)), "n1 is a learner and a voter"),
         (
-            lambda: Configuration(("n1",), (), ("n2",), ("n3",)),
+            lambda: Configuration(voters=("n1",), learners=("n2",), voters_outgoing=("n2",)),
+            "n2 is a learner and a voter",
+        ),
+        (
+            lambda: Configuration(voters=("n1",), voters_outgoing=("n1",), learners_next=("n1",)),
+            "n1 is in learners_next, but stays",
+        ),
+        (
+            lambda: Configuration(voters=("n1",), voters_outgoing=("n2",), learners_next=("n3",)),
             "must be a subset of voters_outgoing",
         ),
-        (lambda: Configuration((), (), ("n1",)), "needs at least one voter"),
+        (lambda: Configuration(voters=(), voters_outgoing=("n1",)), "needs at least one voter"),
         (lambda: Configuration(("n1",), auto_leave=True), "give voters_outgoing too"),
     ],
 )
@@ -162,7 +196,7 @@ def test_nothing_depends_on_the_order_of_hashes() -> None:
         "c = c.enter_joint(True, [AddLearner('n3'), AddLearner('n4'), Remove('n5')])\n"
         "print(c, c.members(), c.leave_joint())\n"
     )
-    said = {
+    outputs = {
         subprocess.run(
             [sys.executable, "-c", program],
             env={"PYTHONHASHSEED": seed, "PYTHONPATH": ":".join(sys.path)},
@@ -172,4 +206,4 @@ def test_nothing_depends_on_the_order_of_hashes() -> None:
         ).stdout
         for seed in ("1", "2", "3")
     }
-    assert len(said) == 1
+    assert len(outputs) == 1

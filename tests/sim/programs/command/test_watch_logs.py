@@ -30,6 +30,8 @@ SUCCESSION = [
     {"at": "1500ms", "for": "2500ms", "partition": {"isolate": "leader"}},
     {"at": "3s", "for": "100ms", "crash": "leader"},
 ]
+# Environments for shaped_raft.py, a Raft whose `OPTIONS` select how it represents its log.
+# It prints its true state as JSON: [entries compacted away, [[term, command], ...], commit index].
 SHAPES = {
     "list-from-1": {},
     "list-from-0": {"FIRST": 0, "NOOP": 1, "RUNTIME": "asyncio"},
@@ -54,17 +56,19 @@ def shaped_raft(project, env, parameters=(), **fields):
 def assert_readings_were_printed(run):
     """Assert that each reading is a state that the node printed, as (term, command's number)."""
     printed = {}
-    for _, node, seen, _ in run.observations:
-        if type(seen) is Output and seen.stream == "stdout":
-            dropped, entries, committed = json.loads(seen.text)
+    for _, node, observation, _ in run.observations:
+        if type(observation) is Output and observation.stream == "stdout":
+            dropped, entries, committed = json.loads(observation.text)
             for index, (term, command) in enumerate(entries, dropped + 1):
+                # The number 770_000_012 and the text "cmd12x" both mark command 12.
                 mark = f"cmd{command % 100_000}x" if type(command) is int else command or ""
                 printed.setdefault((node, committed), set()).add((index, term, mark))
     readings = run.attached["raft-logs"].readings
-    for one in readings:
-        entries = {(at, e.term, e.command) for at, e in enumerate(one.log, one.log.first)}
-        assert entries <= printed.get((one.node, one.commit_index), set()), one
-    assert max(one.commit_index for one in readings) > 3
+    for reading in readings:
+        indexed = enumerate(reading.log, reading.log.first)
+        entries = {(index, entry.term, entry.command) for index, entry in indexed}
+        assert entries <= printed.get((reading.node, reading.commit_index), set()), reading
+    assert max(reading.commit_index for reading in readings) > 3
 
 
 @pytest.mark.slow
@@ -79,19 +83,21 @@ def test_correct_raft_holds_and_is_read_as_it_printed_itself(project, shape):
 def assert_overwrites_were_printed(run):
     """Assert that the timeline and the plot show the entries that the printed logs lost."""
     logs, lost, last_leader = {}, set(), None
-    for _, node, seen, _ in run.observations:
-        if type(seen).__name__ == "BecameLeader":
+    for _, node, observation, _ in run.observations:
+        if type(observation).__name__ == "BecameLeader":
             last_leader = node
-        elif type(seen) is Output and seen.stream == "stdout":
-            dropped, entries, _ = json.loads(seen.text)
+        elif type(observation) is Output and observation.stream == "stdout":
+            dropped, entries, _ = json.loads(observation.text)
             new = {index: term for index, (term, _) in enumerate(entries, dropped + 1)}
-            old, logs[node] = logs.get(node, {}), new
-            gone = (pair for pair in old.items() - new.items() if pair[0] > dropped)
-            lost |= {(node, last_leader, *pair) for pair in gone}
+            old = logs.get(node, {})
+            logs[node] = new
+            for index, term in old.items() - new.items():
+                if index > dropped:  # overwritten, rather than compacted
+                    lost.add((node, last_leader, index, term))
     record = record_run(run)
-    found = {(one.node, one.by, one.log_index, one.term) for one in record.states.overwrites}
-    assert found == lost
-    assert not any(one.is_committed for one in record.states.overwrites)
+    overwrites = record.states.overwrites
+    assert {(entry.node, entry.by, entry.log_index, entry.term) for entry in overwrites} == lost
+    assert not any(entry.is_committed for entry in overwrites)
     if not run.scenario.raw["parameters"]["env"].get("SNAPSHOTS"):
         marked = read_story(record).divergence.overwritten
         assert lost and marked == {(node, index, term) for node, _, index, term in lost}
@@ -166,8 +172,12 @@ def test_only_a_program_that_stores_nothing_is_said_to_lose_its_log(project, sto
 
 # -- scripted states ------------------------------------------------------------------------------
 
+# Every node runs the same script: START, and then the test's steps. In it, `me` is 0 at n1, which
+# starts as the leader, 1 at n2 and 2 at n3. The check recognizes a command by the mark in it: that
+# of command 1 is the text "cmd1x" or the number 770_000_001. Most entries are (term, mark).
 VARIABLES = {name: name for name in ("role", "term", "log", "commit")}
 START = "role, term, log, commit = 'follower' if me else 'leader', 1, [], 0\ntime.sleep(0.1)\n"
+DICT_START = START.replace("[]", "{}")  # the log is a dict by index
 
 
 def scripted(project, *steps, start=START, parameters=(), watch=VARIABLES, **fields):
@@ -210,25 +220,25 @@ def test_dict_may_keep_its_placeholder_beside_a_snapshot(project):
 
 
 def test_leader_with_an_empty_dict_lacks_the_committed_entries_unless_logs_are_compacted(project):
-    append, start = "if me < 2: log[1], commit = (1, 'cmd1x'), 1", START.replace("[]", "{}")
+    append = "if me < 2: log[1], commit = (1, 'cmd1x'), 1"
     elect = "role, term = 'leader' if me == 2 else 'follower', 2"
-    assert scripted(project, append, elect, start=start).verdict.rule == "leader-completeness"
-    assert scripted(project, append, "log.clear()\ncommit = 1", elect, start=start).passed
+    assert scripted(project, append, elect, start=DICT_START).verdict.rule == "leader-completeness"
+    assert scripted(project, append, "log.clear()\ncommit = 1", elect, start=DICT_START).passed
 
 
 @pytest.mark.parametrize("own_commit", [0, 1])
 def test_emptied_dict_was_truncated_if_it_begins_at_the_first_entry_again(project, own_commit):
     append = f"log[1] = (1, 'cmd1x')\ncommit = {own_commit} if me else 1"
-    steps, start = [append, "if me == 2: log.clear()"], START.replace("[]", "{}")
-    refilled = scripted(project, *steps, append, start=start)
+    steps = [append, "if me == 2: log.clear()"]
+    refilled = scripted(project, *steps, append, start=DICT_START)
     assert refilled.verdict.rule == "committed-entries-stay"
-    continued = scripted(project, *steps, "log[2] = (1, 'cmd2x')", start=start)
+    continued = scripted(project, *steps, "log[2] = (1, 'cmd2x')", start=DICT_START)
     assert continued.verdict.rule != "committed-entries-stay"
 
 
 def test_dict_that_stays_empty_may_have_been_truncated_or_replaced_by_a_snapshot(project):
     steps = "log[1] = (1, 'cmd1x')\ncommit = 0 if me else 1", "if me == 2: log.clear()"
-    run = scripted(project, *steps, start=START.replace("[]", "{}"))
+    run = scripted(project, *steps, start=DICT_START)
     watched_scripts.assert_unknown(run, "n3 removed the entry", "installed a snapshot", "truncated")
 
 
@@ -247,7 +257,6 @@ def overwrite_lines(run):
 
 
 FOUR_ENTRIES = "log |= {n: (1, f'cmd{n}x') for n in (1, 2, 3, 4)}"
-DICT_START = START.replace("[]", "{}")
 
 
 def test_entry_that_the_leader_commits_and_compacts_in_one_step_must_stay(project):
@@ -343,7 +352,7 @@ def test_list_of_no_ops_that_was_compacted_unread_before_a_restart_is_not_mispla
 
 def test_commit_index_may_run_ahead_of_an_empty_dict(project):
     steps = "if me < 2: log[1] = (1, 'cmd1x')", "commit = 1", "log[1] = (1, 'cmd1x')"
-    assert scripted(project, *steps, start=START.replace("[]", "{}")).passed
+    assert scripted(project, *steps, start=DICT_START).passed
 
 
 def test_kinds_that_share_no_command_may_be_separate_groups(project):
