@@ -55,7 +55,8 @@ LINK = {
     "corrupt_mode": "Whether to `drop` a corrupted message, as a checksum would, or `deliver` it.",
     "bandwidth": "The link's capacity, such as `10Mbit/s`.",
     "queue": "How much data may wait for the bandwidth, such as `64KiB`.",
-    "fifo": "If true, messages never overtake each other.",
+    "fifo": "If true, messages never overtake each other on the link. One with `depends_on` may "
+    "still leave its sender first.",
     "recording": "A file of ping output or CSV, which is played in order instead of `latency`.",
 }
 

@@ -1,6 +1,6 @@
 """Finds the manual, whose Markdown pages are installed with the package.
 
-A message names a page as ``see docs/PAGE.md`` or ``(docs/PAGE.md)``, so that stored text and JSON
+A message names a page as ``see docs/<page>.md`` or ``(docs/<page>.md)``, so that stored text and JSON
 are the same on every machine. Only the terminal shows where the page is.
 """
 
