@@ -1,7 +1,7 @@
 """Finds the manual, whose Markdown pages are installed with the package.
 
-A message names a page as ``see docs/<page>.md`` or ``(docs/<page>.md)``, so that stored text and JSON
-are the same on every machine. Only the terminal shows where the page is.
+A message names a page as ``see docs/<page>.md`` or ``(docs/<page>.md)``, so that stored text and
+JSON are the same on every machine. Only the terminal shows where the page is.
 """
 
 from __future__ import annotations
