@@ -38,6 +38,7 @@ def ends_shown(result, start_us, folder):
     return shown
 
 
+@pytest.mark.moderate
 @for_each_fault
 def test_every_front_end_shows_a_fault_with_the_same_end(keyword, tmp_path):
     breaches = Breaches()
@@ -101,6 +102,7 @@ def test_heal_ends_exactly_the_network_faults_that_are_in_force(keyword):
     breaches.assert_only(())
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("keyword", FAULT_SYNTAX)
 def test_a_real_cluster_reads_each_option_or_says_that_it_does_not(keyword):
     pytest.importorskip("grpc")

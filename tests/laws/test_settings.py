@@ -45,6 +45,7 @@ def is_ignored_in_silence(keyword, option):
     return is_accepted
 
 
+@pytest.mark.moderate
 @for_each_fault
 def test_no_option_of_a_fault_is_ignored_in_silence(keyword):
     options = FAULT_SYNTAX[keyword].options
@@ -239,6 +240,7 @@ def outcome_of(place, key, value, beside):
     return outcome
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     "section",
     [pytest.param(name, marks=() if name == "link" else pytest.mark.slow) for name in SECTIONS],

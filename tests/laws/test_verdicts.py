@@ -3,6 +3,8 @@
 from functools import cache
 from itertools import product
 
+import pytest
+
 from splitbrain.scenarios.checks.deadlines import stable_from
 from splitbrain.scenarios.ignored_settings import ignored_settings
 from splitbrain.scenarios.loader import parse_scenario_plan
@@ -32,6 +34,7 @@ IDLE_EXCEPTIONS = {
 }
 
 
+@pytest.mark.moderate
 @for_each_fault
 def test_a_fault_that_changes_no_event_changes_no_verdict(keyword):
     breaches = Breaches()
@@ -100,6 +103,7 @@ def endings_of(keyword):
     return endings
 
 
+@pytest.mark.moderate
 def test_the_laws_find_which_faults_end_a_pause():
     assert endings_of("pause") == ["restart", "resume"]
 
@@ -112,6 +116,7 @@ SPELLING_EXCEPTIONS = {
 }
 
 
+@pytest.mark.moderate
 @for_each_fault
 def test_spellings_with_the_same_events_have_the_same_verdict(keyword):
     breaches = Breaches()
@@ -171,6 +176,7 @@ END_EXCEPTIONS = {
 }
 
 
+@pytest.mark.moderate
 @for_each_fault
 def test_nothing_is_left_of_a_fault_that_has_ended(keyword):
     breaches = Breaches()

@@ -5,6 +5,8 @@ import pkgutil
 from enum import Enum
 from importlib import import_module
 
+import pytest
+
 import splitbrain as sb
 from splitbrain import protocols
 from splitbrain.protocols.canonical import encode, to_json_data
@@ -32,6 +34,7 @@ def bundled_enums():
     }
 
 
+@pytest.mark.moderate
 def test_every_member_of_a_bundled_enum_equals_its_spelling_in_a_trace():
     members = [member for cls in bundled_enums() for member in cls]
     assert Role.PRE_CANDIDATE in members

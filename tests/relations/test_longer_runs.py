@@ -59,6 +59,7 @@ def detector_case(rng):
     }
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("case", [commit_case, gossip_case, detector_case])
 def test_a_longer_run_does_not_turn_a_pass_into_a_violation(case):
     final = set()

@@ -154,6 +154,7 @@ def test_every_bundled_protocol_has_a_starter_or_an_example():
     assert set(PROTOCOLS) - starters == EXAMPLES.keys() | WITHOUT_EXAMPLE
 
 
+@pytest.mark.moderate
 def test_a_duration_that_is_not_scaled_is_noticed():
     original = example("fifo-broadcast")
     assert list(problems(Case("times 10", scaled(original, 10), as_busy_as(original)), seed=1))

@@ -302,6 +302,7 @@ def test_textbook_commit_keeps_its_ids_and_gets_the_same_sentences():
     assert any(text.startswith("n3, n4 learn from n1 that t4 committed") for text in told)
 
 
+@pytest.mark.moderate
 def test_id_of_a_transaction_that_never_began_is_not_given_to_another():
     faults = [{"at": "1400ms", "for": "500ms", "crash": "n1"}]
     run = run_of(TEXTBOOK / "two_phase_commit.yaml", faults=faults, **{"workload.0.times": 3})
@@ -333,6 +334,7 @@ HASTY, CALM = {"use": "fixed", "timeout": "1100ms"}, {"use": "fixed", "timeout":
 JITTERY = {"protocol": "heartbeat", "nodes": 3, "link": "1ms..300ms", "duration": "30s"}
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("detectors", [{"hasty": HASTY}, {"hasty": HASTY, "calm": CALM}])
 def test_timeline_leaves_the_count_of_mistakes_to_the_table(detectors):
     scenario = JITTERY | {"parameters": {"detectors": detectors}}
@@ -351,6 +353,7 @@ def test_timeline_leaves_the_length_of_a_mistake_to_the_table():
     assert texts(run_of(scenario, metrics=["qos"]), "suspicion")[0] == "n2, n3 wrongly suspect n1"
 
 
+@pytest.mark.moderate
 def test_approximate_detection_time_is_the_mean_that_the_table_gives():
     scenario = JITTERY | {"parameters": {"detectors": {"hasty": HASTY, "calm": CALM}}, "nodes": 5}
     scenario["faults"] = [{"at": "20500ms", "crash": "n2"}]

@@ -14,6 +14,7 @@ def run_with(faults):
     )
 
 
+@pytest.mark.moderate
 def test_a_crash_has_acted_exactly_if_it_changes_the_time_down():
     outcomes = set()
     for seed in range(25):

@@ -11,6 +11,9 @@ from splitbrain._api.single_run import save_run
 from splitbrain.report.run_timeline import stored_timeline, timeline
 from splitbrain.report.run_timeline.record import record_trace
 
+pytestmark = pytest.mark.moderate
+
+
 SHORT = {"duration": "4s", "checks": ["replicated-log"], "traffic__until": "4s"}
 
 

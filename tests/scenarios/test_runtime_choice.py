@@ -15,6 +15,9 @@ from splitbrain.sim.programs.lifecycle import CannotRun
 from tests.sim.programs.command.conftest import project  # noqa: F401
 from tests.sim.programs.linux.support import why_no_containers
 
+pytestmark = pytest.mark.moderate
+
+
 FORKS = """
     import os, time
     if os.fork() == 0:

@@ -21,6 +21,7 @@ def test_a_violation_raises_assertion_error() -> None:
         check({**RAW, "faults": cut, "time_scale": "10us"})  # so 1 ms is time enough to converge
 
 
+@pytest.mark.moderate
 def test_a_protocol_exception_raises_run_error(monkeypatch: pytest.MonkeyPatch) -> None:
     def raises(*_: object) -> None:
         raise KeyError("x")

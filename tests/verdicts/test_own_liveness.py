@@ -8,6 +8,8 @@ from splitbrain.scenarios.auto.generator import auto_settings
 from splitbrain.scenarios.checks.own_liveness import NO_PERMANENT_CRASH
 from tests.testing.pytest_process import run_pytest
 
+pytestmark = pytest.mark.moderate
+
 
 def dead_nodes_are_suspected(state):
     dead = [node for node in state.nodes if state[node] is None]

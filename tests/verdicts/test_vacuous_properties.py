@@ -39,6 +39,7 @@ def summary_of(predicate):
     return Tally(rows).to_json()
 
 
+@pytest.mark.moderate
 def test_a_run_holds_and_names_the_comparison_under_its_verdict():
     run = run_with(node_among_pairs)
     assert run.passed and run.to_json()["notes"] == run.notes
@@ -50,6 +51,7 @@ def test_a_run_holds_and_names_the_comparison_under_its_verdict():
         assert "str with tuple" in words
 
 
+@pytest.mark.moderate
 def test_several_runs_are_inconclusive():
     summary = summary_of(node_among_pairs)
     assert summary["verdict"] == "unknown" and "cannot fail" in summary["why"]
@@ -66,6 +68,7 @@ def campaign_with(predicate, seeds, **options):
     return sb.campaign(scenario, seeds=range(1, seeds + 1), workers=1, **options)
 
 
+@pytest.mark.moderate
 @needs_fork
 def test_a_campaign_passes_with_a_note_that_is_stored(only_thread, tmp_path):
     result = campaign_with(dead_are_suspected, 10, out=tmp_path / "c")
@@ -74,11 +77,13 @@ def test_a_campaign_passes_with_a_note_that_is_stored(only_thread, tmp_path):
     assert json.loads((tmp_path / "c/summary.json").read_text())["notes"] == [note]
 
 
+@pytest.mark.moderate
 def test_fewer_than_ten_runs_get_no_trial(only_thread):
     assert "notes" not in campaign_with(dead_are_suspected, 9).summary
     assert run_with(dead_are_suspected).notes == []
 
 
+@pytest.mark.moderate
 @needs_fork
 def test_a_corrupted_state_that_fails_clears_the_verdict(only_thread, tmp_path, monkeypatch):
     """The types prove that the file cannot fail, but what runs was imported before an edit."""

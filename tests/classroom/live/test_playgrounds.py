@@ -97,6 +97,7 @@ def test_another_start_drops_the_actions_and_survives_a_restart(tmp_path):
     assert [fault["crash"] for fault in raw["faults"] if "crash" in fault] == ["n7"]
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(("candidate", "wins"), [("n2", True), ("n4", True), ("n6", False)])
 def test_figure_7_shows_who_can_be_elected_in_term_8(candidate, wins):
     room = room_of("raft")
@@ -115,6 +116,7 @@ def test_start_that_changes_the_protocol_keeps_the_other_settings():
     assert len(session.branch.scenario.nodes) == 7
 
 
+@pytest.mark.moderate
 def test_saved_session_resumes_after_its_scenario_has_gained_assumptions(tmp_path):
     room = room_of("heartbeat")
     act(room, {"crash": "n2"}, 10_000)
@@ -153,6 +155,7 @@ def test_participant_that_is_still_in_doubt_is_narrated_apart_from_the_others():
     assert texts_of(line)[-1] == "n2, n4 are in doubt about T1 for 200ms; n3 is in doubt about T1"
 
 
+@pytest.mark.moderate
 def test_network_condition_replaces_the_earlier_one_and_leaves_the_past_alone():
     room = room_of("detectors")
     calm = [line for line in room.session.course.lines() if json.loads(line)["t"] < 5_000_000]

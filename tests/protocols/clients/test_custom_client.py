@@ -60,6 +60,7 @@ def test_custom_clients_work_with_real_processes() -> None:
     assert sum(record.outcome is not None for record in run.cluster.history) > 10
 
 
+@pytest.mark.moderate
 def test_faults_can_target_custom_client_messages() -> None:
     lost = {"at": "0s", "message": {"from": "n1", "to": "c1"}, "does": "drop", "type": "Answer"}
     assert run_scenario(from_value({**SCENARIO, "faults": [lost]}), 1).usage[0].touched == 1

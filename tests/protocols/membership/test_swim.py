@@ -58,6 +58,7 @@ def test_update_precedence_is_asymmetric(one, other) -> None:
     assert not (one.supersedes(other) and other.supersedes(one))
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     "crash", ["{at: 12s, for: 100ms, crash: n9}", "{at: 12s, for: 1s, crash: n3}"]
 )

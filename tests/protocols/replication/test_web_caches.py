@@ -79,6 +79,7 @@ def test_a_page_that_the_database_never_sent_is_named() -> None:
     assert none_made_up(state) == f"{cache} keeps p9999, and the database never delivered it"
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("seed", [2, 28])  # without its assumptions: a crash, and a lost read
 def test_bundled_scenario_tolerates_the_automatic_nemesis(seed):
     assert sb.run("web-cache-joins", nemesis="auto", seed=seed, trace=False).passed

@@ -88,6 +88,7 @@ def test_rack_failure_needs_a_rack_of_spares() -> None:
     assert shares(few, 1)[3] > 0 == shares(enough, 1)[3]
 
 
+@pytest.mark.moderate
 def test_job_resumes_from_the_last_complete_checkpoint() -> None:
     # w3 dies while saving step 20, from 46 s to 47 s; the other shards are written.
     result = run(

@@ -91,6 +91,7 @@ def test_sides_of_a_partition_are_added_only_if_its_description_lacks_them(parti
     assert fault.endswith(ending)
 
 
+@pytest.mark.moderate
 def test_dropped_message_and_its_fault_are_preferred_to_recent_events():
     found = explain(replicas(CUT, HARMLESS))
     texts = [step.text for step in found.steps]
@@ -140,6 +141,7 @@ def test_steps_are_in_time_order_and_one_line_each():
     assert "two lines \\x1b[31m" in str(found) and "\x1b" not in str(found)
 
 
+@pytest.mark.moderate
 def test_unrecorded_failure_is_repeated_with_a_trace(monkeypatch):
     run, reruns, rerun = replicas(CUT, trace=False), [], explaining.repeat_run
     monkeypatch.setattr(
@@ -181,6 +183,7 @@ def test_explanation_survives_json():
     assert Explanation.from_json(found.to_json()) == found
 
 
+@pytest.mark.moderate
 def test_functions_of_earlier_releases_render_the_explanation():
     run = replicas(CUT)
     ((name, found),), text = run.checks, str(explain(run))

@@ -358,6 +358,7 @@ def test_faults_heal_in_time_for_the_bounds():
         assert run.end_us - stable_from(run) > 2 * sb.SECOND
 
 
+@pytest.mark.moderate
 def test_bounds_run_from_the_arrival_of_the_last_delayed_message():
     slow = {"at": 0, "until": "100ms", "link": "all", "delay": "300ms", "optional": True}
     last_sent_us = 50 * sb.MS

@@ -29,23 +29,27 @@ def verdict_of(scenario, seeds):
     return Tally({"seed": run.seed, **evidence_fields(run)} for run in runs).verdict()
 
 
+@pytest.mark.moderate
 def test_one_of_the_first_seeds_has_no_faults_but_not_the_first():
     loaded = sb.load(RAFT)
     assert [seed for seed in range(30) if not loaded.for_seed(seed).faults.faults] == [3, 23]
 
 
+@pytest.mark.moderate
 def test_the_seeds_of_0_6_have_no_easy_cases():
     old, new = sb.load(RAFT | {"release": "0.6"}), sb.load(RAFT)
     assert old.for_seed(3).faults.faults and old.for_seed(6).traffic.idle is None
     assert old.for_seed(5).faults == new.for_seed(5).faults
 
 
+@pytest.mark.moderate
 def test_a_seed_without_faults_does_not_make_a_few_runs_inconclusive():
     loaded = sb.load(DETECTOR)
     assert verdict_of(loaded, [3]) == "unknown"
     assert verdict_of(loaded, [1, 2, 3]) == "ok"
 
 
+@pytest.mark.moderate
 def test_idle_clients_resume_and_leave_the_checks_their_operations():
     run = sb.run(RAFT, 6, trace=False)
     from_us, until_us = run.scenario.traffic.idle
@@ -159,6 +163,7 @@ COMMIT = {
 }
 
 
+@pytest.mark.moderate
 def test_a_search_finds_a_protocol_that_never_commits():
     verdict = verdict_of(sb.load(COMMIT), [1, 2, 3])
     assert verdict == "violated" and "seed 3: AC4" in verdict.why

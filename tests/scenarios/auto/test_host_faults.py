@@ -14,6 +14,9 @@ from splitbrain.scenarios.auto.generator import auto_settings
 from splitbrain.sim.faults.faults import CLOCK_FAULTS, ClockDrift, ClockOffset, Disk, Slow
 from tests.scenarios.auto.auto_scenarios import PROGRAM, RAFT, drawn
 
+pytestmark = pytest.mark.moderate
+
+
 CLOCKS = {"max_clock_skew": "50ms", "clock_steps": True, "max_drift": 100_000}
 
 
@@ -54,7 +57,6 @@ def test_a_generated_slow_disk_undoes_no_fsync_that_has_returned():
     assert {fault.undo for fault in faults if isinstance(fault, Disk)} == {False}
 
 
-@pytest.mark.moderate
 def test_half_of_the_aimed_crashes_follow_an_unsynced_send():
     def events(**changes):
         seeds = map(sb.load(PROGRAM, **changes).for_seed, range(10))
@@ -64,7 +66,6 @@ def test_half_of_the_aimed_crashes_follow_an_unsynced_send():
     assert "UnsyncedSend" not in events(release="0.5")
 
 
-@pytest.mark.moderate
 def test_a_disk_with_a_latency_is_slowed_down_too():
     def kinds(**changes):
         return auto_settings(sb.load(PROGRAM, disk={"sync": "2ms"}, **changes)).to_json()["faults"]

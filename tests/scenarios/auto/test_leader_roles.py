@@ -65,6 +65,7 @@ def leader_of(scenario):
     return plan["leader_role"], "leader successions" in plan["variations"]
 
 
+@pytest.mark.moderate
 def test_the_faults_do_not_depend_on_the_name_of_the_role():
     chief, leader = ranked(), ranked(parameters={"titles": ["leader"]})
     faults = [repr(chief.for_seed(seed).faults) for seed in range(1, 13)]
@@ -111,6 +112,7 @@ class Retiring(Declared):
             super().on_start(ctx)
 
 
+@pytest.mark.moderate
 def test_a_declared_role_that_has_also_moved_without_a_fault_gets_successions():
     assert leader_of(ranked(protocol=Retiring)) == ("chief", True)
 

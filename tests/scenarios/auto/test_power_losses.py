@@ -40,6 +40,7 @@ def added_restarts(seeds=range(24), **changes):
     ]
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     ("crash", "keys"),
     [
@@ -53,12 +54,14 @@ def test_aimed_crashes_get_the_keys_that_the_crash_parameter_allows(crash, keys)
     assert {(fault.power_loss, fault.torn) for fault in aimed} == keys
 
 
+@pytest.mark.moderate
 def test_a_listed_crash_is_left_alone():
     listed = {"at": 0, "after": {"observes": "FileWrite"}, "crash": "trigger", "for": "1ms"}
     scenario = load(faults=[listed])
     assert {plan[0] for plan in plans(scenario, range(8))} == set(scenario.faults)
 
 
+@pytest.mark.moderate
 def test_the_other_faults_of_replicas_do_not_depend_on_these_draws():
     def without_keys(fault):
         return replace(fault, power_loss=False, torn=False) if isinstance(fault, Crash) else fault
@@ -69,6 +72,7 @@ def test_the_other_faults_of_replicas_do_not_depend_on_these_draws():
         assert set(old) <= set(map(without_keys, new))
 
 
+@pytest.mark.moderate
 def test_all_writers_restart_as_the_faults_end_in_some_seeds():
     restarts = added_restarts(nodes=3)
     assert 0 < len(restarts) < 12
@@ -77,6 +81,7 @@ def test_all_writers_restart_as_the_faults_end_in_some_seeds():
         assert restart.optional and restart.until_us == drawn.faults.last_end_us()
 
 
+@pytest.mark.moderate
 def test_the_last_restart_keeps_within_max_failures():
     down = {"at": 0, "crash": "n1"}
     restarts = added_restarts(nodes=4, assumptions={"max_failures": 2}, faults=[down])
@@ -86,11 +91,13 @@ def test_the_last_restart_keeps_within_max_failures():
         assert not departures(drawn)
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("assumptions", [{"crashes": "stop"}, {"max_fsync": 0}])
 def test_no_last_restart_without_aimed_crashes(assumptions):
     assert not added_restarts(range(8), nodes=3, assumptions=assumptions)
 
 
+@pytest.mark.moderate
 def test_some_seeds_of_a_lone_writer_have_only_disk_faults():
     def timed_faults(**changes):
         aimed = (plan for plan in plans(load(**changes)) if any(fault.after for fault in plan))

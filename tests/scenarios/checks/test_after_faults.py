@@ -54,6 +54,7 @@ def test_a_run_without_a_success_gives_the_outcomes():
     assert run(later=2, boots_served=0).verdict.why == "no operation succeeded: 4 × locked"
 
 
+@pytest.mark.moderate
 def test_a_row_says_whether_an_operation_succeeded_after_the_crash():
     rows = [evidence_fields(one) for one in (run(0), run(1), run(1, boots_served=2))]
     assert [row.get("spans_crash", "absent") for row in rows] == ["absent", False, True]
@@ -93,6 +94,7 @@ def test_a_refusal_that_also_preceded_the_faults_counts_as_activity():
     assert spans_crash(run_lock(times=4, every="200ms")) is False
 
 
+@pytest.mark.moderate
 def test_an_operation_that_never_ends_is_an_occasion_for_a_later_success():
     assert spans_crash(run_lock(times=2, parameters={"hangs": True})) is False
 

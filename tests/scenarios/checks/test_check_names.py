@@ -1,11 +1,13 @@
 """The parts of a check's name."""
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
 from splitbrain.scenarios.checks.check_names import CheckName
 
 
+@pytest.mark.moderate
 @given(st.text("ab-:.", min_size=1), st.none() | st.text("ab:[] "))
 def test_a_name_is_read_as_it_was_written(check, subject):
     name = CheckName(check, subject)

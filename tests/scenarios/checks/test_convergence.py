@@ -175,6 +175,7 @@ def test_replicas_converge_once_the_traffic_stops_as_advised() -> None:
     assert verdict_of(**BUSY_RAFT, traffic={**WRITES, "until": "750ms"})[0] == "ok"
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("limit", [{"until": "750ms"}, {"operations": 5}])
 def test_difference_after_the_traffic_has_stopped_is_a_violation_in_time(limit: Any) -> None:
     cut_off = [{"at": "0s", "until": "1499ms", "partition": {"isolate": "n3"}}]

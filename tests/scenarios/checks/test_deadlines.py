@@ -109,6 +109,7 @@ def test_a_fault_lasts_until_the_message_that_it_delayed_has_arrived(delay, opti
     assert result.passed
 
 
+@pytest.mark.moderate
 def test_a_check_that_holds_from_the_end_of_a_delay_needs_no_longer_run():
     delay = {"at": "1s", "for": "50ms", "link": "n1", "delay": "4s"}
     result = run(RAFT, delay, checks=[{"progress": {"bound": "1200ms"}}, "recovers"])
@@ -116,6 +117,7 @@ def test_a_check_that_holds_from_the_end_of_a_delay_needs_no_longer_run():
     assert result.passed
 
 
+@pytest.mark.moderate
 def test_recovers_applies_after_a_corruption_that_has_ended():
     corrupt = {"at": "500ms", "for": "50ms", "disk": "n2", "fault": "corrupt"}
     outage = {"at": "900ms", "for": "400ms", "crash": "all"}
@@ -133,6 +135,7 @@ def test_nodes_that_a_full_disk_has_crashed_count_as_crashed_for_good():
     assert result.passed
 
 
+@pytest.mark.moderate
 def test_recovers_counts_from_the_restart_after_a_full_disk():
     result = run(RAFT, FULL_DISKS, {"at": "1800ms", "restart": "all"})
     assert healed_at(result) == 1800 * sb.MS

@@ -71,6 +71,7 @@ def test_an_invariant_that_reads_the_real_clock_is_inconclusive(invariant):
     assert "test_invariants_in_runs.py" in run.verdict.why
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     "check",
     [
@@ -170,6 +171,7 @@ def stored_never_decreases(state):
     return True
 
 
+@pytest.mark.moderate
 def test_a_crash_undoes_durable_changes_but_not_stored_ones():
     # The count of 5, from 50 ms, would be on disk at 58 ms.
     slow = {"faults": [CRASH], "disk": {"sync": "8ms"}}

@@ -68,6 +68,7 @@ def test_suspicion_under_an_undeclared_name_is_not_ignored(cls, expected):
     assert verdict(script, {"strong-accuracy": {"detector": "mine"}}, cls) == expected
 
 
+@pytest.mark.moderate
 def test_suspicions_of_oneself_are_not_ignored():
     assert verdict([at("n1", "Suspect", peer="n1")], "strong-accuracy", Detecting) == "unknown"
 

@@ -205,6 +205,7 @@ def test_an_exception_in_the_extension_is_the_runs_error():
         sb.run(loaded)
 
 
+@pytest.mark.moderate
 def test_another_exception_without_faults_does_not_excuse_that_of_the_extension():
     full = {"capacity": 30, "raises_when_full": True}  # only the run without faults gets that far
     loaded = scenario({"until": "900ms"}, restart=FOREVER, symptom="raises", **full)

@@ -71,18 +71,21 @@ def run(more=(), **parameters):
     return sb.run(scenario(more, **parameters), trace=False)
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(("refuses", "named"), [("all", "get or put"), ("writes", "put")])
 def test_a_service_that_comes_back_and_then_fails_for_good_is_violated(refuses, named):
     verdict = run(down=FOREVER, refuses=refuses).verdict
     assert verdict.rule == "recovers" and f"but no {named} succeeded from 2." in verdict.why
 
 
+@pytest.mark.moderate
 def test_a_relapse_repeats_with_the_same_events():
     loaded = scenario(down=FOREVER)
     first, in_place = run_scenario(loaded, 1), run_scenario(loaded, 1, probing="in-place")
     assert first.digest == in_place.digest == repeat_run(in_place, trace=True).digest
 
 
+@pytest.mark.moderate
 def test_a_service_holds_exactly_if_it_is_alive_at_times():
     verdicts = set()
     for seed in range(12):
@@ -97,12 +100,14 @@ def test_a_service_holds_exactly_if_it_is_alive_at_times():
     assert len(verdicts) == 2
 
 
+@pytest.mark.moderate
 def test_a_relapse_that_the_run_without_faults_has_too_is_excused():
     result = run(closes="3s")
     assert result.passed and result.end_us == 5 * sb.SECOND
     assert "happens without the faults too" in result.notes[0]
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("probing", ["copy", "in-place", "snapshot"])
 def test_a_listed_check_is_inconclusive_if_an_exception_cuts_a_relapse_short(probing):
     more = {"checks": ["linearizable", {"recovers": {"bound": "5s"}}]}
@@ -110,6 +115,7 @@ def test_a_listed_check_is_inconclusive_if_an_exception_cuts_a_relapse_short(pro
     assert verdict == "unknown" and "an exception ended the extension" in verdict.why
 
 
+@pytest.mark.moderate
 def test_a_relapse_that_is_cut_short_counts_after_another_type_has_recovered():
     # With this seed, no get follows the fault, so the run is first extended for a get.
     traffic = {"clients": 1, "think": "100ms", "keys": 2, "mix": {"get": "5%", "put": "95%"}}
@@ -125,17 +131,20 @@ def test_a_stored_run_of_0_6_keeps_its_verdict_and_gets_a_note():
     assert result.passed and "this run cannot be extended" in result.notes[0]
 
 
+@pytest.mark.moderate
 def test_a_refusal_before_the_faults_is_no_excuse():
     settings = {"warm_up": "2s", "up": "1us", "down": FOREVER, "refuses": "writes"}
     assert run({"checks": ["recovers"]}, **settings).verdict == "violated"
 
 
+@pytest.mark.moderate
 def test_a_fault_that_ends_with_the_run_has_ended():
     faults = [CRASH, {"at": "4s", "for": "1s", "pause": "n1"}]
     assert run({"faults": faults}, up="1us", down=FOREVER, refuses="writes").verdict == "violated"
     assert run({"faults": faults}).passed
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(("down", "verdict"), [("0s", "ok"), (FOREVER, "violated")])
 def test_the_backlog_of_an_open_loop_counts_as_new_calls(down, verdict):
     traffic = {"clients": 2, "loop": "open", "rate": "50/s", "mix": {"get": "50%", "put": "50%"}}
@@ -178,12 +187,14 @@ def test_the_note_on_untested_recovery_counts_only_calls_after_the_last_fault():
     assert note.startswith("recovery was not tested") and note.count("×") == 1 and "(1 ×" in note
 
 
+@pytest.mark.moderate
 def test_a_relapse_in_the_middle_of_a_backlog_is_violated():
     traffic = {"clients": 2, "loop": "open", "rate": "50/s", "mix": {"get": "50%", "put": "50%"}}
     more = {"traffic": traffic, "link": "12ms", "faults": [CRASH | {"for": "4s"}], "duration": "9s"}
     assert run(more, down=FOREVER, is_silent=True).verdict == "violated"
 
 
+@pytest.mark.moderate
 def test_calls_that_hang_at_the_end_get_a_note_until_they_time_out():
     short = run(down=FOREVER, is_silent=True)
     assert short.passed and "a pending call is no failure" in short.notes[0]

@@ -64,6 +64,7 @@ def repeat_winners(servers):
     ]
 
 
+@pytest.mark.moderate
 def test_no_term_can_be_won_twice_whichever_true_terms_are_given():
     rng, formerly_wrong = Random(1), 0
     for _ in range(80):
@@ -83,6 +84,7 @@ def test_no_term_can_be_won_twice_whichever_true_terms_are_given():
     assert formerly_wrong > 5
 
 
+@pytest.mark.moderate
 def test_correct_raft_holds_from_generated_logs():
     rng, former_verdicts = Random(2), set()
     for seed in range(25):

@@ -110,6 +110,7 @@ def test_kind_name_may_not_collide_with_a_node_id() -> None:
     assert "protocol.n4" not in said
 
 
+@pytest.mark.moderate
 def test_parameters_can_be_shared_or_per_kind() -> None:
     assert done(parameters={"size": 2}) == [2, 2, 2]  # both classes have it
     assert done(parameters={"size": 2, "master": {"size": 5}, "worker": {"speed": 3}}) == [15] * 3

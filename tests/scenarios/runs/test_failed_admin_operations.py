@@ -38,6 +38,7 @@ def test_if_no_change_of_a_kind_succeeds_the_run_is_inconclusive() -> None:
     )
 
 
+@pytest.mark.moderate
 def test_a_single_refusal_is_only_listed() -> None:
     found = run({"at": "1ms", "node": "n1", **REMOVE}, {"at": "3s", "node": "leader", **REMOVE})
     assert found.verdict.verdict == "ok"

@@ -133,6 +133,7 @@ def test_zero_workers_is_rejected() -> None:
         ProcessPool(0)
 
 
+@pytest.mark.moderate
 @pytest.mark.skipif(sys.platform == "win32", reason="it has no signal mask")
 def test_a_worker_ignores_ctrl_c_while_it_starts() -> None:
     others = multiprocessing.active_children()

@@ -230,6 +230,7 @@ def test_model_checker_rejects_a_sliced_log() -> None:
         explore(Trims, script)
 
 
+@pytest.mark.moderate
 def test_names_do_not_excuse_the_loss_of_committed_entries() -> None:
     erase = {"first_heartbeat_us": 5000, "config_version": 1, "log": ((1, "a"),)}
     assert check_log(Cluttered, [*COMMITTED, ("n1", erase)]).verdict == "violated"

@@ -12,7 +12,10 @@ from splitbrain.sim.check.corruption.trial import Trial
 from splitbrain.sim.check.corruption.vocabulary import Vocabulary
 from splitbrain.sim.check.predicates import users_function
 
-pytestmark = pytest.mark.skipif(not hasattr(os, "fork"), reason="trials need a CPU timer")
+pytestmark = [
+    pytest.mark.moderate,
+    pytest.mark.skipif(not hasattr(os, "fork"), reason="trials need a CPU timer"),
+]
 
 
 @sb.timer

@@ -203,6 +203,7 @@ def committed_overwrite_times(model):
     return [one.at_us for one in states.overwrites if one.is_committed]
 
 
+@pytest.mark.moderate
 def test_correct_raft_removes_no_entry_that_it_must_keep():
     situations = Counter()
     for seed in range(60):
@@ -214,6 +215,7 @@ def test_correct_raft_removes_no_entry_that_it_must_keep():
     assert len(situations) == 4 and min(situations.values()) > 3, situations
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("compacts_at_once", [False, True])
 def test_correct_raft_is_not_violated_if_readings_are_skipped(compacts_at_once):
     for seed in range(100):
@@ -222,6 +224,7 @@ def test_correct_raft_is_not_violated_if_readings_are_skipped(compacts_at_once):
         assert check_logs(taken, has_commit=True) != "violated", seed
 
 
+@pytest.mark.moderate
 def test_correct_raft_that_commits_and_compacts_in_one_step_holds():
     for seed in range(60):
         model = random_run(seed, truncates=False, compacts_at_once=True)
@@ -230,6 +233,7 @@ def test_correct_raft_that_commits_and_compacts_in_one_step_holds():
         assert result == "ok" or result.vacuous, (seed, result.why)
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("compacts_at_once", [False, True])
 def test_illegal_removal_never_holds_if_readings_before_it_are_skipped(compacts_at_once):
     cuts = 0
@@ -255,6 +259,7 @@ def test_illegal_removal_never_holds_if_readings_before_it_are_skipped(compacts_
     assert cuts > 20
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("compacts_at_once", [False, True])
 def test_check_and_timeline_find_the_first_illegal_removal(compacts_at_once):
     outcomes = Counter()

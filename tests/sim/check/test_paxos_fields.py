@@ -166,6 +166,7 @@ def test_log_without_a_state_machine_is_checked_beside_raft() -> None:
     assert "for slot 1" in run.verdict.why
 
 
+@pytest.mark.moderate
 def test_raft_servers_are_checked_beside_a_multi_paxos_log() -> None:
     run = play(
         Raft,

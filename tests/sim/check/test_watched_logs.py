@@ -4,6 +4,8 @@ from collections import Counter
 from itertools import product
 from random import Random
 
+import pytest
+
 from splitbrain.protocols.api import Log
 from splitbrain.sim.check.watched_logs import Reading, check_logs
 from splitbrain.sim.programs.command.watch import LogEntry
@@ -80,6 +82,7 @@ def random_readings(rng):
     return readings
 
 
+@pytest.mark.moderate
 def test_first_violation_is_that_of_the_definitions():
     outcomes = Counter()
     for seed in range(1000):
@@ -96,6 +99,7 @@ def test_first_violation_is_that_of_the_definitions():
     assert len(outcomes) == 6 and min(outcomes.values()) > 10, outcomes
 
 
+@pytest.mark.moderate
 def test_snapshots_add_no_violation():
     for seed in range(500):
         rng = Random(seed)

@@ -1,6 +1,10 @@
 """Only the messages that a step sends before its first fsync leave without waiting for the disk."""
 
+import pytest
+
 import splitbrain as sb
+
+pytestmark = pytest.mark.moderate
 
 
 @sb.message

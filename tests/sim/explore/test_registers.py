@@ -14,6 +14,7 @@ from splitbrain.sim.explore.explorer import explore
 from tests.sim.explore.models.registers import abd, paxos, single_copy
 
 
+@pytest.mark.moderate
 def test_a_single_copy_is_linearizable() -> None:
     found = explore(single_copy())
     assert (found.unique, found.exhausted, found.verdict.verdict) == (93, True, "ok")

@@ -70,6 +70,7 @@ def sources_on_resuming(loaded, seed):
     return [source for time, source, _ in handled(loaded, seed) if time == 200 * sb.MS]
 
 
+@pytest.mark.moderate
 @given(
     faults=st.lists(
         st.builds(
@@ -97,12 +98,14 @@ def test_listed_pause_keeps_the_order_of_arrival_by_default():
     assert sources_on_resuming(scenario(PAUSE), 1)[:7] == ["timer", *("n2", "n3", "n4") * 2]
 
 
+@pytest.mark.moderate
 def test_any_source_may_come_first():
     loaded = scenario(PAUSE | {"interleave": True})
     first = {sources_on_resuming(loaded, seed)[0] for seed in range(30)}
     assert first == {"timer", "n2", "n3", "n4"}
 
 
+@pytest.mark.moderate
 def test_timers_first_takes_precedence():
     loaded = scenario(PAUSE | {"interleave": True, "timers_first": True})
     orders = [sources_on_resuming(loaded, seed) for seed in range(8)]
@@ -128,6 +131,7 @@ def test_no_sender_starves_under_a_lasting_overload(seed):
     assert min(latest) > max(latest) / 4 > 10
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("nemesis", ["auto", {"kinds": ["pause", "resume", "slow"]}])
 @pytest.mark.parametrize(("release", "expected"), [("0.6", False), ("0.7", True)])
 def test_generated_faults_have_the_option_and_listed_ones_do_not(nemesis, release, expected):
@@ -172,6 +176,7 @@ def test_backlog_continues_after_a_fault_that_is_triggered_elsewhere():
     assert order == sources_on_resuming(scenario(PAUSE), 1)
 
 
+@pytest.mark.moderate
 def test_paused_raft_leader_serves_a_stale_read_only_with_the_bug_and_the_option():
     def verdicts(**changes):
         loaded = sb.load("paused-leader", **changes)

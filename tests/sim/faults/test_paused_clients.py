@@ -27,6 +27,7 @@ def served_during_pause(run):
     return {one.node for one in run.history if 10**6 < (one.completed_us or 0) < 2 * 10**6}
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     "faults",
     [
@@ -41,6 +42,7 @@ def test_paused_client_completes_nothing_until_it_resumes(faults):
     assert run.passed
 
 
+@pytest.mark.moderate
 def test_node_of_protocol_client_can_be_paused(monkeypatch):
     monkeypatch.chdir(EXAMPLES / "classic_bugs")
     monkeypatch.setenv("SPLITBRAIN_TRUST", "1")
@@ -58,12 +60,14 @@ def test_node_of_protocol_client_can_be_paused(monkeypatch):
     assert run.passed
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("target", ["all", {"random": 3}])
 def test_all_and_random_leave_clients_out(target):
     run = run_with({"at": "1s", "for": "100ms", "pause": target})
     assert run.usage[0].targets == ("n1", "n2", "n3")
 
 
+@pytest.mark.moderate
 def test_paused_client_does_not_count_towards_max_down():
     after = {"sends": "AppendEntries", "max_down": 1, "within": "200ms"}
     crash = {"at": "1100ms", "after": after, "for": "100ms", "crash": "trigger"}
@@ -76,6 +80,7 @@ def test_other_targets_are_still_refused(fault):
         run_with({"at": "1s", **fault})
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("seed", [1, 2, 3])
 def test_paused_holder_loses_an_increment_unless_it_is_fenced(seed):
     assert "c1 saved 1, which c2 had already saved" in sb.run(HOLDER, seed).verdict.why
@@ -86,6 +91,7 @@ def test_paused_holder_loses_an_increment_unless_it_is_fenced(seed):
     assert fenced.passed
 
 
+@pytest.mark.moderate
 def test_pause_of_a_client_is_neither_an_outage_nor_a_lack_of_progress():
     def run_pausing(node):
         return sb.run(

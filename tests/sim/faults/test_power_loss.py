@@ -60,22 +60,26 @@ def damage(run):
     return vars(run.cluster.get_or_create_shared_state(CrashDamage))
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("fault", [TIMED, AIMED], ids=["timed", "aimed"])
 def test_a_torn_power_loss_keeps_a_part_of_the_write(fault):
     assert all(0 < size < RECORD_BYTES for size in sizes(load(fault | TEARS)))
     assert RECORD_BYTES in sizes(load(fault))
 
 
+@pytest.mark.moderate
 def test_power_loss_selects_it_where_both_are_allowed():
     assert sizes(load(TIMED | {"power_loss": True})) != sizes(load(TIMED))
     assert set(sizes(load(TIMED | {"power_loss": True}))) > {0, RECORD_BYTES}
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(("crash", "size"), [("kill", RECORD_BYTES), ("power-discard", 0)])
 def test_the_crash_parameter_overrides_the_keys(crash, size):
     assert set(sizes(load(TIMED | TEARS, crash=crash))) == {size}
 
 
+@pytest.mark.moderate
 def test_the_keys_do_not_carry_over_to_the_next_crash():
     before_the_write = TIMED | TEARS | {"at": "10ms"}
     runs = (sb.run(load(before_the_write, TIMED), seed, trace=False) for seed in SEEDS)
@@ -97,6 +101,7 @@ def test_a_crash_that_release_0_6_pickled_has_neither_key():
     assert restored == Crash(at_us=1, until_us=2, optional=True, targets=targets, escape=0)
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     ("fault", "crash", "lost", "torn"),
     [(TIMED, "kill", 0, 0), (TIMED, "power-discard", 3, 0), (TIMED | TEARS, "any", 3, 3)],

@@ -44,6 +44,7 @@ def times_of(run, kind):
     return [at for at, _, happened in run.cluster.lifecycle if happened == kind]
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     "fault",
     [
@@ -89,6 +90,7 @@ def test_entries_keep_their_indexes_in_the_plan():
     assert [one[:9] for one in ambiguous_links(scenario)] == ["faults[1]"]
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     "fault",
     [
@@ -109,6 +111,7 @@ def test_liveness_is_still_violated_after_the_last_repetition():
     assert dict(run.checks)["progress"].verdict == "violated"
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("seed", [1, 2, 3])
 @pytest.mark.parametrize("count", [2, 4])
 def test_repeated_trigger_behaves_like_one_trigger_per_event(seed, count):
@@ -134,6 +137,7 @@ def test_repeated_crash_inside_a_step_happens_each_time():
     assert len(times_of(run, "crash")) == len(times_of(run, "recover")) == 3
 
 
+@pytest.mark.moderate
 def test_repeating_trigger_must_fire_once():
     seldom = {**DEPOSE, "after": {**ELECTED, "within": "400ms"}, "repeat": 5}
     run = run_scenario(raft(seldom), 1, trace=False)
@@ -143,6 +147,7 @@ def test_repeating_trigger_must_fire_once():
     assert run_scenario(raft({**never, "optional": True}), 1, trace=False).passed
 
 
+@pytest.mark.moderate
 def test_endless_trigger_that_reaches_the_limit_makes_the_run_unknown(monkeypatch):
     monkeypatch.setattr(triggers, "MAX_REPETITIONS", 2)
     run = run_scenario(raft({**DEPOSE, "repeat": "all"}), 1, trace=False)
@@ -150,18 +155,21 @@ def test_endless_trigger_that_reaches_the_limit_makes_the_run_unknown(monkeypatc
     assert run.verdict.verdict == "unknown" and "limit of 2 repetitions" in run.verdict.why
 
 
+@pytest.mark.moderate
 def test_initial_plan_repeats_a_run_with_a_repeated_trigger():
     scenario = raft({**DEPOSE, "repeat": 3})
     run = run_scenario(scenario, 1)
     assert run_scenario(scenario, 1, plan=run.initial_plan).digest == run.digest
 
 
+@pytest.mark.moderate
 def test_auto_nemesis_keeps_the_repetitions_and_leaves_time_after_them():
     scenario = sb.load({**raft(PAUSE).raw, "nemesis": "auto"}).for_seed(1)
     assert [one for one in scenario.faults if not one.optional] == [*raft(PAUSE).faults]
     assert scenario.duration_us > 5_300_000
 
 
+@pytest.mark.moderate
 def test_times_all_affects_every_message():
     drop = {"at": "1s", "for": "2s", "message": {"from": "all", "to": "n1"}, "does": "drop"}
     every, many = (run_scenario(raft({**drop, "times": n}), 1) for n in ("all", 100_000))
@@ -221,11 +229,13 @@ def test_bad_repetition_is_refused(entry, words):
         raft(entry)
 
 
+@pytest.mark.moderate
 def test_too_many_repetitions_in_one_plan_are_refused():
     with pytest.raises(ScenarioError, match="at most 5,000 repetitions in all entries"):
         raft(*[{"at": "1s", "every": "4ms", "fire": "n1"}] * 6)
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     ("fault", "text"),
     [
@@ -248,6 +258,7 @@ def crashes_fewer_than_three_times(run):
     return len(times_of(run, "crash")) < 3
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     ("fault", "counts"),
     [

@@ -63,11 +63,13 @@ def test_release_0_5_picks_among_all_nodes():
     assert [first for first, _ in old] == [first for first, _ in new]
 
 
+@pytest.mark.moderate
 def test_random_picks_any_node_before_the_boot():
     loaded = scenario("{at: 0s, partition: {isolate: {random: 1}}}")
     assert len({hits(loaded, seed)[0] for seed in range(20)}) == 4
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(
     "fault", [f"crash: {ONE_FOLLOWER}", f"partition: {{isolate: {ONE_FOLLOWER}}}"]
 )

@@ -94,6 +94,7 @@ def test_fault_hits_the_triggering_node_once(delay: int) -> None:
     assert result.to_json()["faults"][0]["triggered_us"] == at_us
 
 
+@pytest.mark.moderate
 def test_skip_and_node_select_the_event() -> None:
     result = run(crash(ELECTED), crash({**ELECTED, "skip": 1}))
     assert [one[:2] for one in result.cluster.lifecycle] == elections(result)[:2]

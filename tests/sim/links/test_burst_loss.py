@@ -28,6 +28,7 @@ def losses(spec: GilbertElliott, n: int, seed: int) -> list[bool]:
     return [state.draw_loss() for _ in range(n)]
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize("spec", CHANNELS, ids=repr)
 def test_burst_loss_rate(spec: GilbertElliott) -> None:
     """Losses of a two-state chain are correlated: with x = 1 - p - r, b the share of bad and
@@ -41,6 +42,7 @@ def test_burst_loss_rate(spec: GilbertElliott) -> None:
     assert abs(seen - q) <= 5 * sqrt(variance)
 
 
+@pytest.mark.moderate
 def test_burst_length_of_the_simple_channel_is_geometric() -> None:
     """Runs end with r = 0.25 each message: mean 4, sd sqrt(1-r)/r = 3.46; 5 standard errors."""
     spec = GilbertElliott(0.01, 0.25)

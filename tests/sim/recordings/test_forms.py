@@ -465,6 +465,7 @@ def test_gap_that_dwarfs_the_recording_is_named_and_left_out(form, row, wrong_da
         assert any(f"at line {row + 2}," in note for note in recording.notes)
 
 
+@pytest.mark.moderate
 def test_long_outage_between_many_rows_stays_an_outage(read):
     seconds = [*range(300), *range(300 + 7200, 600 + 7200)]  # two hours, 12 times the rows
     recording = read(

@@ -50,6 +50,7 @@ def test_watts_strogatz_rewires_p_of_the_ring() -> None:
     assert 600 - 0.0041 * 600 - 5 * 20.5 <= moved <= 600 + 5 * 20.5
 
 
+@pytest.mark.moderate
 def test_barabasi_albert_prefers_the_well_linked() -> None:
     """m star edges, then m for each further node; P(degree = m) = 2/(m+2) as n grows (exact law
     2m(m+1)/(k(k+1)(k+2)), Bollobas et al. 2001): 0.5 for m = 2. A node more of them makes it

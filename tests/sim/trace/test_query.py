@@ -130,6 +130,7 @@ def test_any_text_is_a_filter_or_a_filter_error(text: str) -> None:
         assert all(made.matches(event) in (True, False) for event in TRACE.events[:5])
 
 
+@pytest.mark.moderate
 def test_the_example_in_the_documentation() -> None:
     assert doctest.testmod(splitbrain.sim.trace.query).failed == 0
 

@@ -159,6 +159,7 @@ def test_options_subclass_that_release_0_7_recorded_is_still_decoded():
     assert codec.Codec([FlagOptions]).decode(data) == FlagOptions(window=7, keep_alive=True)
 
 
+@pytest.mark.moderate
 def test_fuzz_raft_draws_the_option_only_for_the_bundled_raft_of_this_release():
     def drawn(*changes):
         scenario = load_scenario("fuzz-raft", changes)

@@ -273,6 +273,7 @@ def answer(predicate, state):
         return False
 
 
+@pytest.mark.moderate
 def test_generated_properties_never_fail_if_said_not_to(tmp_path):
     rng, unable = Random(1), 0
     states = [random_cluster(rng) for _ in range(60)]

@@ -53,6 +53,7 @@ def test_clocks_are_virtual_also_under_imported_names():
     assert simulate(main) == (600, ("2027-01-15 08:10", 10, "2027-01"))
 
 
+@pytest.mark.moderate
 def test_drift_moves_both_clocks_and_a_jump_only_the_wall_clock():
     async def main(node):
         node.app = time.time(), monotonic()
@@ -182,6 +183,7 @@ def test_unhandled_exception_in_a_task_ends_the_run(held):
     assert "unhandled KeyError: 'term' (at " in line
 
 
+@pytest.mark.moderate
 @pytest.mark.parametrize(("error", "delay"), [(KeyError, 0.5), (OSError, 5)])
 def test_exception_that_is_awaited_later_is_no_failure(error, delay):
     async def main():
@@ -280,6 +282,7 @@ def test_patches_end_with_a_failed_run():
     assert environment() == before
 
 
+@pytest.mark.moderate
 def test_run_works_inside_a_real_event_loop():
     async def outer():
         result = simulate(lambda: asyncio.sleep(5, "inner"))
