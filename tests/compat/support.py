@@ -17,10 +17,19 @@ import pytest
 from splitbrain.scenarios.cli import main
 
 HERE = Path(__file__).resolve().parent
-RELEASES = ("baf7fe6", "4b29ed2", "d67757be", "3308a4ea", "75ed3dd2", "6e3e0986", "53a1f651")
+RELEASES = (
+    "baf7fe6",
+    "4b29ed2",
+    "d67757be",
+    "3308a4ea",
+    "75ed3dd2",
+    "6e3e0986",
+    "53a1f651",
+    "4e94e5e5",
+)
 """The commits of all releases, oldest first."""
 VERSIONS = {commit: f"0.{minor}" for minor, commit in enumerate(RELEASES, 1)}
-REDUCED = {"6e3e0986": "75ed3dd2", "53a1f651": "6e3e0986"}
+REDUCED = {"6e3e0986": "75ed3dd2", "53a1f651": "6e3e0986", "4e94e5e5": "53a1f651"}
 """The releases whose folder has only what differs from that of another release."""
 UNCHANGED = "unchanged.txt"
 

@@ -38,6 +38,7 @@ OLD_VERSIONS = {
     "75ed3dd2": "0.5.0",
     "6e3e0986": "0.6.0",
     "53a1f651": "0.7.0",
+    "4e94e5e5": "0.8.0",
 }
 """The commit of each old release, and the version that its nodes report; 0.2 reports none."""
 WRITES = 20

@@ -1,0 +1,32 @@
+name: ping-ack
+title: A ping-ack failure detector with a timeout that adapts to the round-trip time
+text: |
+  Every node pings every other once a second and suspects a peer when a ping and three retries go
+  unanswered. The timeout tracks the measured round-trip time (Jacobson), so nearby crashes are
+  detected sooner. n4 pauses, links drop 30% of messages, n2 and n3 are partitioned, and finally n5
+  crashes.
+protocol: ping-ack
+parameters: {interval: 1s, timeout: 1s, retries: 3, adaptive: true, timeout_min: 100ms}
+nodes: 5
+topology:
+  regions:
+    place: {n1: Madrid/z1, n2: Madrid/z2, n3: Frankfurt, n4: London, n5: Osaka}
+    jitter: {exponential: 10%}
+link: {loss: 1%}
+faults:
+- {at: 30s, until: 40s, pause: n4}
+- {at: 55s, until: 70s, link: all, loss: 30%}
+- at: 85s
+  until: 97s
+  partition:
+  - [n2]
+  - [n3]
+- {at: 2m, crash: n5}
+- {at: 500ms, crash: n1}
+checks:
+- strong-completeness: {bound: 8s}
+- eventual-strong-accuracy: {bound: 10s}
+metrics: [qos]
+duration: 160s
+seeds: [1]
+release: '0.8'

@@ -1,0 +1,1 @@
+- {at: 1s, disk: leader, fault: slow, delay: 1h}
