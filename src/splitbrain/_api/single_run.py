@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from contextlib import nullcontext
 from functools import partial
 from pathlib import Path
 from typing import Any, Literal
@@ -102,16 +103,22 @@ def execute(
     progress: Callable[[int, int], None] | None = None,
     has_runtimes: bool = False,
     prepare: Callable[[Cluster], None] | None = None,
+    confirms: bool = True,
 ) -> RunResult:
     """Run a loaded scenario. ``progress`` receives the current time and the end time in µs.
 
     Pass ``has_runtimes`` if ``runtime: auto`` has already chosen. ``prepare`` receives a simulated
-    cluster before it starts.
+    cluster before it starts. Without ``confirms``, calling `confirm` is left to the caller.
     """
     seed = scenario.seeds[0] if seed is None else seed
     if on == "simulator":
         simulate = partial(
-            _simulate, trace=trace, raises=raises, progress=progress, prepare=prepare
+            _simulate,
+            trace=trace,
+            raises=raises,
+            confirms=confirms,
+            progress=progress,
+            prepare=prepare,
         )
         if has_runtimes:
             return simulate(scenario, seed)
@@ -128,20 +135,34 @@ def execute(
     return result
 
 
-def _simulate(scenario: Scenario, seed: int, raises: bool, **options: Any) -> RunResult:
+def _simulate(
+    scenario: Scenario, seed: int, raises: bool, confirms: bool, **options: Any
+) -> RunResult:
     """Run in the simulator, and confirm a program's failure."""
     result = runner.run_scenario(scenario, seed, raises=False, **options)
     warn_of_client_queues(result)
     result.setup_warnings = setup_warnings(result)
     result.recovery_notes = recovery_notes(result)
-    if scenario.kinds.has_asyncio:
-        from splitbrain.search.confirmation import confirm_failure
-
-        if finding := confirm_failure(result):
-            finding.warn()
+    if confirms:
+        confirm(result)
     if raises and result.error is not None:
         raise explained_error(result)
     return result
+
+
+def confirm(result: RunResult) -> None:
+    """Rerun the failure of a simulated program, and warn if it does not repeat."""
+    if result.on != "simulator" or not result.scenario.kinds.has_asyncio:
+        return
+    from splitbrain.search.confirmation import confirm_failure
+
+    try:
+        finding = confirm_failure(result)
+    except KeyboardInterrupt as interrupt:
+        vars(interrupt)["run"] = result  # the finished run is worth storing, and its rerun is not
+        raise
+    if finding:
+        finding.warn()
 
 
 def explained_error(result: RunResult) -> BaseException:
@@ -192,10 +213,12 @@ def save_stopped_run(
 
     Returns its ``result.json`` data, or None if it could not be stored.
     """
+    from splitbrain.report.explanation import without_reruns
     from splitbrain.report.run_summary import last_lines, location_lines
 
     try:
-        stored = save_run(result, folder, view=view)
+        with without_reruns(result) if isinstance(error, KeyboardInterrupt) else nullcontext():
+            stored = save_run(result, folder, view=view)
     except Exception as failure:  # it must not replace the user's exception
         error.add_note(f"The run could not be stored in {folder}: {failure!r}")
         return None

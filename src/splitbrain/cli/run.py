@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 from time import monotonic
@@ -41,6 +41,7 @@ from splitbrain.cli.seed_options import given_seed_option, seed_option, seeds_op
 from splitbrain.cli.share_links import release_changes, unpack_shared
 
 if TYPE_CHECKING:
+    from splitbrain.cli.failed_run import FailedRun
     from splitbrain.scenarios.model import Scenario
     from splitbrain.scenarios.runs.result import RunResult
 
@@ -149,6 +150,8 @@ def command(
     the faults, a viewer (view.html) and, if matplotlib is installed, a plot in runs/NAME-seedN-….
     Set SPLITBRAIN_RUNS to use a folder other than runs/.
 
+    To explain a failure, the seed is then run again. Ctrl-C ends that, and keeps the run.
+
     Exits with 0 if all checks hold, 1 if one is violated or --check-determinism finds a divergence,
     4 if the result is inconclusive or --time ran out. If the protocol raises an exception, the run
     is stored up to there, and the code is 3.
@@ -244,6 +247,7 @@ def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
     )
     from splitbrain.report.run_brief import brief_report, next_commands
     from splitbrain.report.run_summary import last_lines, location_lines, report, speed
+    from splitbrain.scenarios.checks.violation_kinds import failures
     from splitbrain.views.artifacts import add_figures
 
     check_run_folder(settings.out)
@@ -255,19 +259,25 @@ def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
         painter = None
         if default_plots and settings.on == "simulator" and not settings.no_trace:
             painter = meanwhile.enter_context(early_painter(scenario))
+        folder, failed = settings.out, None
         try:
-            run = run_one(scenario, seeds[0], settings)
+            run = _execute(scenario, seeds[0], settings)
+            folder = folder or new_run_folder(run, overridden=settings.overridden)
+            if failures(run):
+                failed = _report_verdict_and_rerun(run, folder, settings)
+            _raise_if_stopped(run, scenario, settings)
         except RunStopped as stopped:
-            stored = store_stopped(stopped, settings.out, settings)
+            stored = store_stopped(stopped, folder, settings)
             if settings.as_json:
                 _print_error_as_json(scenario, seeds[0], stopped.__cause__, stored)
             raise
         except KeyboardInterrupt as interrupt:
             _store_interrupted(interrupt, settings.out, settings)
             raise
-        folder = settings.out or new_run_folder(run, overridden=settings.overridden)
         try:
-            if not settings.as_json:
+            if failed is not None and not settings.as_json:
+                failed.print_explanation(verbose=verbose)
+            elif not settings.as_json:
                 print_report(report(run, folder) if verbose else brief_report(run))
         finally:  # store the run even if stdout is closed
             if default_plots:
@@ -291,6 +301,22 @@ def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
     if verbose and not settings.silent and settings.on == "simulator":
         note(speed(run))
     return worst_exit_code([run.verdict.verdict])
+
+
+def _report_verdict_and_rerun(run: RunResult, folder: Path, settings: Settings) -> FailedRun:
+    from splitbrain.cli.failed_run import FailedRun
+
+    failed = FailedRun(run, folder)
+    failed.store()
+    if not settings.as_json and run.error is None:
+        failed.print_verdict(verbose=settings.verbose)
+    try:
+        failed.rerun()
+    except KeyboardInterrupt:
+        with suppress(BrokenPipeError):  # Ctrl-C also ends the reader of a pipe
+            failed.print_after_interrupt(as_json=settings.as_json, verbose=settings.verbose)
+        raise
+    return failed
 
 
 def _print_error_as_json(
@@ -355,7 +381,7 @@ def _run_each(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
     raised after the summary.
     """
     from splitbrain._api.single_run import new_run_folder
-    from splitbrain.report.explanation import explain
+    from splitbrain.cli.failed_run import FailedRun
     from splitbrain.report.many_runs import overall_doubt
     from splitbrain.report.seeds_summary import seeds_summary
     from splitbrain.scenarios.checks.metrics import with_single_run_metrics
@@ -381,20 +407,30 @@ def _run_each(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
         folder = settings.out and settings.out / f"{scenario.name}-seed{seed}"
         if folder is not None:
             check_folder(folder)
+        failed = None
         try:
-            run = run_one(scenario, seed, settings)
+            run = _execute(scenario, seed, settings)
             folder = folder or new_run_folder(run, overridden=settings.overridden)
-            if failed := failures(run):
+            if found := failures(run):
                 # Explaining a run that has no trace means running it again. That is done only for
                 # the first seed with each kind of failure.
-                kind, _ = failed[0]
-                explain(run, rerun=kind not in explained)
+                kind, _ = found[0]
+                is_first = kind not in explained or run.error is not None
+                failed = FailedRun(run, folder)
+                if is_first or scenario.kinds.has_asyncio:  # a program is always run again
+                    failed.store()
+                failed.rerun(explains=is_first)
                 explained.add(kind)
+            _raise_if_stopped(run, scenario, settings)
             results.append(store_run(run, folder, view=not settings.no_trace))
             tally.add({"seed": seed, **evidence_fields(run)})
         except KeyboardInterrupt as interrupt:
             _store_interrupted(interrupt, folder, settings)
-            note(f"\n{len(results)} of {len(seeds)} runs are complete and stored")
+            complete = len(results)
+            if failed is not None and failed.is_stored:
+                note(f"{scenario.name} seed {seed}: {'error' if run.error else 'violated'}")
+                complete += 1
+            note(f"\n{complete} of {len(seeds)} runs are complete and stored")
             raise
         except RunStopped as error:
             stopped[seed] = error
@@ -438,7 +474,17 @@ def _run_each(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
 
 def run_one(scenario: Scenario, seed: int, settings: Settings) -> RunResult:
     """Run one seed with a progress display. Raises RunStopped if the run raises an exception."""
-    from splitbrain._api.single_run import execute, explained_error
+    from splitbrain._api.single_run import confirm
+
+    run = _execute(scenario, seed, settings)
+    confirm(run)
+    _raise_if_stopped(run, scenario, settings)
+    return run
+
+
+def _execute(scenario: Scenario, seed: int, settings: Settings) -> RunResult:
+    """Run one seed without any rerun. An exception of the protocol is in the run's ``error``."""
+    from splitbrain._api.single_run import execute
     from splitbrain.scenarios.checks.metrics import further_seeds
     from splitbrain.sim.programs.lifecycle import CannotRun
 
@@ -452,8 +498,8 @@ def run_one(scenario: Scenario, seed: int, settings: Settings) -> RunResult:
         try:
             trace = not settings.no_trace
             notice = None if report is None else LargeTraceNotice(report, concrete.duration_us)
-            run = execute(
-                scenario, seed, trace=trace, raises=False, progress=notice,
+            return execute(
+                scenario, seed, trace=trace, raises=False, progress=notice, confirms=False,
                 has_runtimes=settings.has_runtimes, prepare=notice.watch if notice else None,
             )  # fmt: skip
         except Exception as error:
@@ -461,11 +507,15 @@ def run_one(scenario: Scenario, seed: int, settings: Settings) -> RunResult:
             if isinstance(error, CannotRun):
                 stopped.run, error.run = error.run, None
             raise stopped from error
-    if run.error is None:
-        return run
-    stopped = _run_error(scenario, seed, settings)
-    stopped.run = run
-    raise stopped from explained_error(run)
+
+
+def _raise_if_stopped(run: RunResult, scenario: Scenario, settings: Settings) -> None:
+    from splitbrain._api.single_run import explained_error
+
+    if run.error is not None and run.on == "simulator":
+        stopped = _run_error(scenario, run.seed, settings)
+        stopped.run = run
+        raise stopped from explained_error(run)
 
 
 def _run_error(scenario: Scenario, seed: int, settings: Settings, *more: str) -> RunStopped:

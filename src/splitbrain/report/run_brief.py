@@ -43,6 +43,12 @@ _MORE = " (see --verbose)"
 
 def brief_report(run: RunResult) -> Iterator[str]:
     """Yield the short report of a run. Whatever weakens its verdict is included."""
+    yield from up_to_verdict(run)
+    yield from after_verdict(run)
+
+
+def up_to_verdict(run: RunResult) -> Iterator[str]:
+    """Yield the first part of the short report, which no rerun can change."""
     scenario = run.scenario
     result = run.to_json()
     heading = run_summary.scenario_heading(scenario)
@@ -60,11 +66,16 @@ def brief_report(run: RunResult) -> Iterator[str]:
     if metrics := [*brief_metric_lines(result)]:
         yield from ("", *first_few(metrics, _MAX_METRIC_LINES, "lines of metrics"))
     yield from ("", *_verdict(run))
+
+
+def after_verdict(run: RunResult) -> Iterator[str]:
+    """Yield the rest of the short report, which begins with the explanation of a failure."""
+    yield from _details_of_verdict(run)
     if run.verdict.verdict != "violated":
         yield from _requests(run)
         remarks = [wrapped(remark, "  ") for remark in _not_tested(run)]
         yield from first_few(remarks, _MAX_REMARK_LINES, "remarks")
-    yield from run_summary.caveats(run, result)
+    yield from run_summary.caveats(run, run.to_json())
 
 
 def _verdict(run: RunResult) -> Iterator[str]:
@@ -72,16 +83,22 @@ def _verdict(run: RunResult) -> Iterator[str]:
     explanation = explain(run)
     if explanation is not None:
         yield from _labelled(run, "violated", f"{explanation.check}: {explanation.property}")
+    elif verdict.verdict == "ok":
+        yield from _labelled(run, "ok", _name_all_checks(run))
+    else:
+        yield from _labelled(run, verdict.verdict, verdict.why)
+
+
+def _details_of_verdict(run: RunResult) -> Iterator[str]:
+    verdict = run.verdict
+    explanation = explain(run)
+    if explanation is not None:
         yield from explanation.brief_lines(faults=False)
         others = [
             wrapped(f"also violated: {_name_failure(run, kind, violation)}")
             for kind, violation in failures(run)[1:]
         ]
         yield from first_few(others, _MAX_LISTED, "violations")
-    elif verdict.verdict == "ok":
-        yield from _labelled(run, "ok", _name_all_checks(run))
-    else:
-        yield from _labelled(run, verdict.verdict, verdict.why)
     # Without an explanation, the verdict's line has already given its reason.
     unknown = [
         wrapped(f"unknown: {_named(name, result)}")

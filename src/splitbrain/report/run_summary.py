@@ -47,11 +47,27 @@ _MAX_METRIC_LINES = 6
 
 def report(run: RunResult, folder: str | os.PathLike[str]) -> Iterator[str]:
     """Yield the report lines for ``run``; ``folder`` is where the run's files will be written."""
-    result = run.to_json()
-    explanation = explain(run)
+    yield from up_to_verdict(run)
+    yield from after_verdict(run, folder)
+
+
+def up_to_verdict(run: RunResult) -> Iterator[str]:
+    """Yield the first part of `report`, which no rerun can change."""
     yield from _title(run)
     if lines := [*run.timeline.lines()]:
         yield from ("", *lines)
+    verdict = run.verdict
+    violations = len(failures(run))
+    why = f"{violations} of {len(run.checks)} checks" if violations else verdict.why
+    yield ""
+    yield f"{coloured(verdict.verdict, VERDICT_LABELS[verdict.verdict])}: {why}"
+    yield from note_lines({"notes": run.notes})
+
+
+def after_verdict(run: RunResult, folder: str | os.PathLike[str]) -> Iterator[str]:
+    """Yield the rest of `report`, which begins with the explanation of a failure."""
+    result = run.to_json()
+    explanation = explain(run)
     yield from _verdicts(run, explanation, os.fspath(folder))
     yield from _warnings(run)
     yield from _faults(run, until_us=run.end_us if explanation is None else explanation.time_us)
@@ -134,13 +150,7 @@ def _title(run: RunResult) -> Iterator[str]:
 
 
 def _verdicts(run: RunResult, explanation: Explanation | None, folder: str) -> Iterator[str]:
-    """Yield the overall verdict, the first violation's explanation and a table of checks."""
-    verdict = run.verdict
-    violations = sum(result.verdict == "violated" for _, result in run.checks)
-    why = verdict.why if explanation is None else f"{violations} of {len(run.checks)} checks"
-    yield ""
-    yield f"{coloured(verdict.verdict, VERDICT_LABELS[verdict.verdict])}: {why}"
-    yield from note_lines({"notes": run.notes})
+    """Yield the first violation's explanation and a table of checks."""
     if explanation is not None:
         yield from ("", *explanation.lines(wrap=True))
         if explanation.steps and run.cluster.recorder is not None:
@@ -153,7 +163,7 @@ def _verdicts(run: RunResult, explanation: Explanation | None, folder: str) -> I
         yield from _search_advice(run)
         yield from _evaluated(run)
         yield from _skipped(run)
-    if violations > 1:
+    if len(failures(run)) > 1:
         yield "  for all counterexamples, use --json or see result.json in the run's folder"
 
 

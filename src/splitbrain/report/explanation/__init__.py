@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import os
 import warnings
-from collections.abc import Callable, Iterable, Mapping
-from contextlib import redirect_stderr, redirect_stdout, suppress
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import contextmanager, redirect_stderr, redirect_stdout, suppress
 from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -66,13 +66,38 @@ def explain(
     if not matching:
         return None
     kind, violation = matching[0]
-    # An explanation that was made without trials must not answer a later call that wants them.
-    try_faults = try_faults and bool(run.usage) and not run.nondeterminism
-    cache_key = (Explanation, kind, try_faults)
+    if run.known.get(without_reruns):
+        cache_key: tuple[object, ...] = (Explanation, kind)
+        from_trace = partial(_explain_from_trace, run, kind)
+        compute = partial(_or_else, from_trace, _verdict_only(run, kind, violation))
+    else:
+        # An explanation that was made without trials must not answer a later call that wants them.
+        try_faults = try_faults and bool(run.usage) and not run.nondeterminism
+        cache_key = (Explanation, kind, try_faults)
+        compute = partial(_explain_failure, run, kind, violation, rerun, try_faults)
     if cache_key not in run.known:
-        run.known[cache_key] = _explain_failure(run, kind, violation, rerun, try_faults)
+        run.known[cache_key] = compute()
     explanation: Explanation = run.known[cache_key]
     return explanation
+
+
+@contextmanager
+def without_reruns(run: RunResult) -> Iterator[None]:
+    """Within this context, let `explain` read only the trace of ``run``, whoever calls it.
+
+    A run can then be reported and stored at once. Its explanation lacks what reruns find out: the
+    needed faults, the source lines and the variables of programs.
+    """
+    run.known[without_reruns] = True
+    try:
+        yield
+    finally:
+        del run.known[without_reruns]
+
+
+def _explain_from_trace(run: RunResult, kind: str) -> Explanation:
+    witness, events = _witness_and_events(run, kind)
+    return with_exception(explain_witness(witness, events, states_at_start(run)), run)
 
 
 def _explain_failure(

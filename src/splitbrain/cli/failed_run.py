@@ -1,0 +1,71 @@
+"""Stores a failed run and prints its verdict, and only then makes the reruns that explain it.
+
+The reruns may take many times as long as the run. Ctrl-C during them costs only their findings.
+"""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+from splitbrain._api.single_run import confirm, save_run
+from splitbrain.cli.common import note, print_json, print_report
+from splitbrain.report import run_brief, run_summary
+from splitbrain.report.explanation import explain, without_reruns
+from splitbrain.scenarios.runs.result import RunResult
+
+
+class FailedRun:
+    """A run that violated a check or raised an exception, and the folder in which to store it."""
+
+    def __init__(self, run: RunResult, folder: Path) -> None:
+        self._run = run
+        self._folder = folder
+        self._stored: dict[str, Any] | None = None
+
+    def store(self) -> None:
+        """Store the run with what its trace alone explains, and without the viewer."""
+        # The caller stores the run again after its report, and that reports any error.
+        with suppress(Exception), without_reruns(self._run):
+            self._stored = save_run(self._run, self._folder, view=False)
+
+    @property
+    def is_stored(self) -> bool:
+        """Whether `store` has succeeded."""
+        return self._stored is not None
+
+    def print_verdict(self, *, verbose: bool) -> None:
+        """Print the report as far as the verdict."""
+        report = run_summary if verbose else run_brief
+        with without_reruns(self._run):
+            print_report(report.up_to_verdict(self._run))
+
+    def print_explanation(self, *, verbose: bool) -> None:
+        """Print the rest of the report."""
+        if verbose:
+            print_report(run_summary.after_verdict(self._run, self._folder))
+        else:
+            print_report(run_brief.after_verdict(self._run))
+
+    def rerun(self, *, explains: bool = True) -> None:
+        """Confirm a program's failure, and with ``explains`` make the other reruns too."""
+        try:
+            confirm(self._run)
+            explain(self._run, rerun=explains)
+        except KeyboardInterrupt:
+            # The original has the position and the result of a rerun, which are not this run's.
+            raise KeyboardInterrupt from None
+
+    def print_after_interrupt(self, *, as_json: bool, verbose: bool) -> None:
+        """Finish the output with what was known before the reruns."""
+        if as_json:
+            if self._stored is not None:
+                print_json(self._stored)
+        elif self._run.error is None:
+            with without_reruns(self._run):
+                self.print_explanation(verbose=verbose)
+        else:
+            note(f"the run stopped: {self._run.error}")
+        if self._stored is not None:
+            note(f"\nThe explanation is incomplete. The whole run is in {self._folder}")
