@@ -26,6 +26,7 @@ from typing import TYPE_CHECKING, Any, Literal, NamedTuple, Protocol
 from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.registry import evaluate_checks
+from splitbrain.scenarios.checks.rerun_scope import scope_of
 from splitbrain.scenarios.checks.violation_kinds import error_as_violation, error_kind
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.result import RunResult
@@ -287,6 +288,7 @@ class RecoveryProbe:
         first = self._first
 
         def body(run: Simulation) -> RunResult:
+            scope_of(run.cluster).stable_us = scope_of(first.cluster).stable_us
             self._advance(run)
             result = replace(run.result(), scenario=first.scenario, checks=list(self._checks))
             result.metrics, result.situations = first.metrics, first.situations

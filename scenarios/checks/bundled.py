@@ -25,7 +25,11 @@ from splitbrain.scenarios.checks.commit import (
 )
 from splitbrain.scenarios.checks.convergence import converged, watch_field
 from splitbrain.scenarios.checks.definition import Check, Checker, Parameters, monitor_key
-from splitbrain.scenarios.checks.failure_detectors import check_timing, per_detector
+from splitbrain.scenarios.checks.failure_detectors import (
+    check_completeness,
+    check_timing,
+    per_detector,
+)
 from splitbrain.scenarios.checks.histories import PARAMETERS as HISTORY_PARAMETERS
 from splitbrain.scenarios.checks.histories import (
     SEQUENTIAL_MODELS,
@@ -119,7 +123,7 @@ BUNDLED_CHECKS: dict[str, Check] = {
             _BOUND,
             per_detector(
                 detectors.STRONG_COMPLETENESS,
-                lambda r, run, p: detectors.check_strong_completeness(r, p["bound_us"]),
+                check_completeness,
             ),
             obligations=(detectors.STRONG_COMPLETENESS,),
             contract=contracts.DETECTOR,

@@ -7,6 +7,7 @@ from copy import copy
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
+from splitbrain.scenarios.checks.rerun_scope import scope_of
 from splitbrain.sim.check.result import Result, Violated
 from splitbrain.sim.check.suspicion_timeline import Span
 from splitbrain.sim.faults import faults as f
@@ -25,7 +26,7 @@ def stable_from(run: RunResult) -> int:
     A fault that disturbed no node does not count. If one is never over, this is the run's end.
     """
     ends_us = (_over_or_end_us(run, record) for record in awaited_faults(run))
-    return max(ends_us, default=run.startup_us)
+    return max(max(ends_us, default=run.startup_us), scope_of(run.cluster).stable_us)
 
 
 def disturbances(run: RunResult) -> list[Span]:

@@ -14,12 +14,14 @@ from splitbrain.scenarios.checks.checker_inputs import (
 )
 from splitbrain.scenarios.checks.deadlines import disturbances
 from splitbrain.scenarios.checks.definition import Checker, Parameters
-from splitbrain.sim.check import detector_timing
+from splitbrain.scenarios.checks.rerun_scope import scope_of
+from splitbrain.sim.check import detector_timing, detectors
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Ok, Result, Unknown, Violated
 from splitbrain.sim.check.stream import NodeEvent
 from splitbrain.sim.check.suspicion_timeline import PairRecord
 from splitbrain.sim.node_lists import format_nodes
+from splitbrain.sim.units import format_duration
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -37,7 +39,7 @@ def per_detector(
         records = pair_records(run)
         wanted = parameters["detector"]
         results = {
-            name: check_records(pairs, run, parameters)
+            name: check_records(_in_scope(pairs, run), run, parameters)
             for name, pairs in records.items()
             if wanted in ("", name)
         }
@@ -48,7 +50,8 @@ def per_detector(
             if result.verdict == "ok" and (why := describe_stray_output(run, name, results)):
                 results[name] = Evidence().undecided(rule, why)
             elif isinstance(result, Violated):
-                results[name] = _with_crash_events(result, run)
+                with_time = _with_late_suspicion(result, records[name])
+                results[name] = _with_crash_events(with_time, run)
             else:
                 scoped = _with_scope(result, run, records[name])
                 results[name] = _with_paused_monitors(scoped, records[name])
@@ -58,6 +61,41 @@ def per_detector(
         return only_result
 
     return checker
+
+
+def _in_scope(records: Sequence[PairRecord], run: RunResult) -> Sequence[PairRecord]:
+    """Return the pairs to check: all, unless the run is to repeat the violation of one."""
+    wrong = scope_of(run.cluster).wrong_output
+    if wrong is None:
+        return records
+    of_target = [record for record in records if record.target == wrong.target]
+    pair = [record for record in of_target if record.monitor == wrong.monitor]
+    # Whether a monitor that is down leaves its target undetected depends on the other monitors.
+    return pair if all(record.monitor_is_correct() for record in pair) else of_target
+
+
+def _violated_from_us(run: RunResult) -> int:
+    """Return the time of the violation that the run is to repeat, or 0."""
+    wrong = scope_of(run.cluster).wrong_output
+    return 0 if wrong is None else wrong.time_us
+
+
+def _with_late_suspicion(violation: Violated, records: Sequence[PairRecord]) -> Violated:
+    """Add to a missed detection when the suspicion came, if it did while the target was down."""
+    counterexample = violation.counterexample
+    missed_us = counterexample.time_us
+    if violation.obligation not in (detectors.STRONG_COMPLETENESS, detector_timing.DETECTION_TIME):
+        return violation
+    record = next(one for one in records if (one.monitor, one.target) == counterexample.nodes)
+    ends_us = (end_us for start_us, end_us in record.target_downtimes() if start_us <= missed_us)
+    down_until_us = max(ends_us, default=0)
+    for change in record.suspicion_changes():
+        if change.suspected and missed_us < change.time_us < down_until_us:
+            at_us = -(-change.time_us // 1000) * 1000  # rounded up, to stay after the deadline
+            when = f"{record.monitor} suspected it only at {format_duration(at_us)}"
+            summary = f"{violation.happened}; {when}"
+            return replace(violation, counterexample=replace(counterexample, summary=summary))
+    return violation
 
 
 def _with_crash_events(violation: Violated, run: RunResult) -> Violated:
@@ -133,6 +171,12 @@ def describe_unmonitored(nodes: Sequence[str]) -> str:
     return f"{listed}, which no node monitors"
 
 
+def check_completeness(records: Sequence[PairRecord], run: RunResult, p: Parameters) -> Result:
+    """Check the ``strong-completeness`` of one detector. Its deadlines count from each crash."""
+    from_us = _violated_from_us(run) - p["bound_us"]
+    return detectors.check_strong_completeness(records, p["bound_us"], max(0, from_us))
+
+
 def check_timing(records: Sequence[PairRecord], run: RunResult, p: Parameters) -> Result:
     """Check the ``timely-detection`` bounds of one detector."""
     bounds = detector_timing.TimingBounds(
@@ -143,5 +187,5 @@ def check_timing(records: Sequence[PairRecord], run: RunResult, p: Parameters) -
         pause_guard_us=p["pause_guard_us"],
     )
     return detector_timing.check_timely_detection(
-        records, bounds, disturbances(run), pause_times(run)
+        records, bounds, disturbances(run), pause_times(run), from_us=_violated_from_us(run)
     )

@@ -22,6 +22,7 @@ from splitbrain.scenarios.checks.deadline_advice import describe_unending_faults
 from splitbrain.scenarios.checks.deadlines import awaited_faults, written_end_us
 from splitbrain.scenarios.checks.failed_operations import describe_failures, has_succeeded
 from splitbrain.scenarios.checks.planned_ends import planned_healing_us
+from splitbrain.scenarios.checks.rerun_scope import scope_of
 from splitbrain.scenarios.process.client_settings import ClientSettings
 from splitbrain.scenarios.runs.failed_admin_operations import is_administrative
 from splitbrain.scenarios.runs.result import SERVICE_RESUMES
@@ -385,6 +386,11 @@ def healed_at(run: RunResult) -> int | None:
 
     The time lies after the end of the run if a delayed message is still on its way then.
     """
+    healed_us = _last_fault_over_us(run)
+    return None if healed_us is None else max(healed_us, scope_of(run.cluster).stable_us)
+
+
+def _last_fault_over_us(run: RunResult) -> int | None:
     if not run.cluster.startup.is_complete:
         return None
     if not run.scenario.release.recovers_from_actual_end:

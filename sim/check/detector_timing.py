@@ -75,6 +75,8 @@ def check_timely_detection(
     bounds: TimingBounds,
     faults: Sequence[Span],
     pauses: Mapping[str, Sequence[Span]],
+    *,
+    from_us: int = 0,
 ) -> Result:
     """Check that each monitor's output is right in every stable period, within ``bounds``.
 
@@ -83,11 +85,12 @@ def check_timely_detection(
         bounds: What the detector promises.
         faults: When a fault other than a crash or pause may have affected any pair.
         pauses: When each node was paused.
+        from_us: The time before which outputs are not checked.
     """
     evidence = Evidence(*OBLIGATIONS)
     wrong_outputs: list[_WrongOutput] = []
     for record in records:
-        wrong_outputs += _check_pair(evidence, record, bounds, faults, pauses)
+        wrong_outputs += _check_pair(evidence, record, bounds, faults, pauses, from_us)
     _check_orphans(evidence, records, bounds, faults)
     if wrong_outputs:
         _report_wrong_output(evidence, min(wrong_outputs, key=lambda wrong: wrong.output.time_us))
@@ -105,6 +108,7 @@ def _check_pair(
     bounds: TimingBounds,
     faults: Sequence[Span],
     pauses: Mapping[str, Sequence[Span]],
+    from_us: int,
 ) -> list[_WrongOutput]:
     """Count a pair's stable periods, and return the first wrong output in each."""
     own_pauses = pauses.get(record.monitor, ())
@@ -117,8 +121,10 @@ def _check_pair(
     wrong_outputs = []
     for rule, periods in periods_by_rule.items():
         for start_us, end_us in periods:
+            if end_us <= from_us:
+                continue
             evidence.count(rule)
-            output = _find_wrong_output(record, rule, start_us, end_us, bounds)
+            output = _find_wrong_output(record, rule, max(start_us, from_us), end_us, bounds)
             if output is not None:
                 wrong_outputs.append(_WrongOutput(rule, record, output, start_us))
         if _ends_wrong(record, rule) and all(end < record.end_us for _, end in periods):

@@ -29,6 +29,7 @@ from splitbrain.report.explanation.locations import program_steps, with_location
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.explanation.needed_faults import try_without_faults
 from splitbrain.report.explanation.payloads import add_printable_parts
+from splitbrain.report.explanation.same_failure import Failure
 from splitbrain.report.explanation.selection import select_steps
 from splitbrain.report.explanation.start_races import describe_start_race
 from splitbrain.report.explanation.state import offending_state, replay_steps
@@ -231,8 +232,11 @@ def _needs_clock_errors(run: RunResult, kind: str) -> bool:
     if not run.scenario.clocks:
         return False
     exact = replace(run.scenario, clocks={})
-    again = _rerun(run, kind, exact, trace=False, plan=run.initial_plan)
-    return again is not None and kind not in dict(failures(again))
+    failure = Failure(run, kind)
+    again = _rerun(
+        run, kind, exact, trace=False, plan=run.initial_plan, prepare=failure.limit_checks
+    )
+    return again is not None and failure.is_in(again) is False
 
 
 def _rerun(run: RunResult, kind: str, scenario: Scenario, **options: Any) -> RunResult | None:
@@ -336,7 +340,7 @@ def _describe_faults(candidates: Candidates, chosen: list[int]) -> tuple[list[st
             described.append(faults.describe(fault))
         elif not trials.is_complete and faults.has_found_target(fault):
             unlisted_count += 1
-    # A fault that never began can be needed too, since a deadline counts from the last fault.
+    # A fault that never began can be needed too, as by a user's check that reads the plan.
     began = {fault["fault"] for fault in faults.began}
     described += [text for index, text in sorted(trials.needed.items()) if index not in began]
     return described, unlisted_count

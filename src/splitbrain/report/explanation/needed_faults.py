@@ -12,9 +12,8 @@ from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
-from splitbrain.scenarios.checks.violation_kinds import failures
+from splitbrain.report.explanation.same_failure import Failure
 from splitbrain.scenarios.process.command_executables import has_traced_commands
-from splitbrain.sim.check.invariants import EventuallyAlways
 from splitbrain.sim.faults.describe import describe
 from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.programs.lifecycle import NOT_REPLAYABLE
@@ -36,7 +35,7 @@ class FaultTrials:
 
     Attributes:
         needed: The faults without which the failure vanished, with their descriptions.
-        needless: The faults without all of which the same rule still failed.
+        needless: The faults without all of which the same failure remained.
         untried: The number of other faults.
     """
 
@@ -139,36 +138,12 @@ def _trials(run: RunResult, needed: Collection[Usage], needless: Collection[Usag
     )
 
 
-def _has_same_failure(run: RunResult, again: RunResult, kind: str) -> bool:
-    original = dict(failures(run))[kind]
-    repeated = dict(failures(again)).get(kind)
-    if repeated is None:
-        return False
-    check = next(name for name, result in run.checks if result is original)
-    monitor = run.attached.get(check)
-    if not isinstance(monitor, EventuallyAlways):
-        return True
-    # A breach is a period in which the predicate is false, and its complaint is the reason given.
-    violated_us = original.counterexample.time_us
-    # With fewer faults the deadline is earlier, and may catch a breach that the original tolerated.
-    if again.attached[check].breach_from(violated_us) is None:
-        return False
-    breach = monitor.breach_from(violated_us)
-    # If the complaint keeps changing, its words and nodes are arbitrary.
-    if not again.usage or breach is None or not breach.has_settled_by(violated_us):
-        return True
-    # Lasting breaches overlap, and only one complaint is reported. Another node's complaint, which
-    # that one hid, has faults of its own.
-    has_same_nodes = repeated.counterexample.nodes == original.counterexample.nodes
-    return repeated.message == original.message or has_same_nodes
-
-
 class _Reruns:
     """Repeats a failed run with some of its faults, until the budget is spent."""
 
     def __init__(self, run: RunResult, kind: str, rerun: Callable[..., RunResult | None]) -> None:
         self._run = run
-        self._kind = kind
+        self._failure = Failure(run, kind)
         self._rerun = rerun
         cost_per_event = _PROGRAM_COST if run.scenario.kinds.has_programs else 1
         self._events_left = MAX_EVENTS // cost_per_event
@@ -185,7 +160,7 @@ class _Reruns:
         return _MIN_RUNS * run.cluster.engine.events_processed <= self._events_left
 
     def fails_with(self, faults: list[Usage], *, is_control: bool = False) -> bool | None:
-        """Return whether the same rule fails with only these faults, or None if that is unknown."""
+        """Return whether the failure remains with only these faults, or None if that is unknown."""
         key = tuple(usage.index for usage in faults)
         if key not in self._outcomes:
             length = self._run.cluster.engine.events_processed
@@ -201,7 +176,8 @@ class _Reruns:
     def _simulate(self, plan: Plan) -> bool | None:
         clusters: list[Cluster] = []  # the check `recovers` may simulate a copy too
 
-        def limit_events(cluster: Cluster) -> None:
+        def prepare(cluster: Cluster) -> None:
+            self._failure.limit_checks(cluster)
             clusters.append(cluster)
             engine = cluster.engine
             detect_livelock = engine.look  # the hook that the engine calls periodically
@@ -213,11 +189,6 @@ class _Reruns:
 
             engine.look = poll
 
-        again = self._rerun(plan=plan, prepare=limit_events)
+        again = self._rerun(plan=plan, prepare=prepare)
         self._events_left -= sum(cluster.engine.events_processed for cluster in clusters)
-        if again is None:
-            return None
-        if _has_same_failure(self._run, again, self._kind):
-            return True
-        # Another exception may have ended the run before it could fail in this way.
-        return False if again.error is None else None
+        return None if again is None else self._failure.is_in(again)
