@@ -431,7 +431,7 @@ BUNDLED_CHECKS: dict[str, Check] = {
         Check(
             "converged",
             "all live nodes hold the same data at the end of the run",
-            {"field": "data"},
+            {"field": convergence.DEFAULT_FIELD},
             converged,
             watch_field,
             obligations=convergence.OBLIGATIONS,

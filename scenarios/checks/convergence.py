@@ -22,6 +22,7 @@ from splitbrain.protocols.contract import declaration_of, field_of
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.step import Recording, Start, dispatch
 from splitbrain.protocols.values import NodeId
+from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.checker_inputs import stable_from
 from splitbrain.scenarios.checks.deadline_advice import round_up
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
@@ -47,6 +48,32 @@ ACKNOWLEDGED_UPDATES = Obligation(
     text="the replicas' final value reflects the updates that were acknowledged to clients",
 )
 OBLIGATIONS = (EQUAL_REPLICAS, ACKNOWLEDGED_UPDATES)
+DEFAULT_FIELD = "data"
+# The bundled predicates that take the place of this check where each key is on only some nodes.
+_SHARDED_FIELDS = {"splitbrain.protocols.replication.dynamo:replicas_agree": "copies"}
+
+
+def compared_field(raw: Mapping[str, Any]) -> str:
+    """Return the field that a scenario's first check ``converged`` compares, or ""."""
+    for check in raw.get("checks") or ():
+        match check:
+            case {"converged": {"field": str(field)}}:
+                return field
+            case "converged" | {"converged": _}:
+                return DEFAULT_FIELD
+    return ""
+
+
+def sharded_field(run: RunResult) -> str:
+    """Return the field of a sharded store whose replicas agree at the end, or "".
+
+    A trace does not show where a key belongs. If the replicas agree, it belongs where it has been.
+    """
+    for name, result in run.checks:
+        check = CheckName.parse(name)
+        if check.id == "finally" and result.verdict == "ok" and check.subject in _SHARDED_FIELDS:
+            return _SHARDED_FIELDS[check.subject]
+    return ""
 
 
 class _ChangedFields(set[str]):

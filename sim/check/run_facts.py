@@ -21,6 +21,7 @@ from typing import Any
 
 from splitbrain.protocols.contract import field_of, kind_of
 from splitbrain.sim.check.commit import Doubt, Transaction, collect_doubts, collect_transactions
+from splitbrain.sim.check.convergence import Convergence, ReplicaTrace
 from splitbrain.sim.check.elections import (
     STEPPED,
     LeaderEvent,
@@ -189,6 +190,11 @@ class RunFacts:
     def doubts(self) -> list[Doubt]:
         """The periods in which participants were in doubt, in the order in which they began."""
         return collect_doubts(self.transactions)
+
+    def convergence_given(self, trace: ReplicaTrace) -> Convergence:
+        """Return when the honest replicas caught up or agreed again, which only a trace shows."""
+        honest = {node: group for node, group in trace.groups.items() if node not in self.byzantine}
+        return Convergence(trace._replace(groups=honest), self.end_us)
 
 
 def _only(kinds: Container[str], stream: Iterable[Record]) -> Iterable[Record]:

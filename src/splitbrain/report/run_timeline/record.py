@@ -23,10 +23,12 @@ from splitbrain.report.run_timeline.stalls import WriteStall, find_stalls
 from splitbrain.report.run_timeline.states import States, read_states
 from splitbrain.report.run_timeline.values import as_data, revive
 from splitbrain.scenarios.checks.checker_inputs import boot_times, is_bundled
+from splitbrain.scenarios.checks.convergence import compared_field, sharded_field
 from splitbrain.scenarios.checks.leadership import ROLE_MONITOR
 from splitbrain.scenarios.checks.run_facts import facts_of
 from splitbrain.scenarios.runs.initial_states import initial_states
 from splitbrain.sim import reasons
+from splitbrain.sim.check.convergence import Convergence, ReplicaTrace
 from splitbrain.sim.check.observation_kinds import is_routine
 from splitbrain.sim.check.run_facts import RunFacts
 from splitbrain.sim.check.stream import NODE_EVENTS, NodeEvent
@@ -83,6 +85,7 @@ class Untraced(msgspec.Struct, omit_defaults=True):
         early_removals: The removals from watched logs that may have preceded a change of the
             node's term, as (time of the reading in µs, node, lowest possible term).
         stalls: The slow fsyncs during which a node kept sending messages with ``depends_on``.
+        sharded_field: The field of a sharded store, if a check found that its replicas agree.
     """
 
     startup_us: int = 0
@@ -96,6 +99,7 @@ class Untraced(msgspec.Struct, omit_defaults=True):
     failed_writes: list[int] = []
     early_removals: list[tuple[int, str, int]] = []
     stalls: list[WriteStall] = []
+    sharded_field: str = ""
 
 
 @dataclass
@@ -200,6 +204,11 @@ class RunRecord:
         return states
 
     @property
+    def convergence(self) -> Convergence:
+        """When replicas caught up or agreed again; nothing without a trace."""
+        return self.cached(_read_convergence)
+
+    @property
     def unavailable_after_us(self) -> int | None:
         """The scenario's own threshold for an outage."""
         given = self.scenario.get("unavailable_after")
@@ -228,6 +237,20 @@ class RunRecord:
                     if text in line:
                         yield _decode(line)
                         break
+
+
+def _read_convergence(record: RunRecord) -> Convergence:
+    compared = compared_field(record.scenario)
+    sharded = record.untraced.sharded_field
+    trace = ReplicaTrace(
+        record.all_lines or record.lines,
+        record.initial_states,
+        record.undone_steps,
+        record.group_of,
+        field=compared or sharded,
+        is_sharded=bool(sharded) and not compared,
+    )
+    return record.facts.convergence_given(trace)
 
 
 def record_run(run: RunResult) -> RunRecord:
@@ -295,6 +318,7 @@ def _collect_untraced(run: RunResult) -> Untraced:
     untraced.stalls = find_stalls(cluster)
     if cluster.recorder is None:
         return untraced
+    untraced.sharded_field = sharded_field(run)
     if "log" in run.scenario.kinds.watched:
         readings = cluster.get_or_create_shared_state(LogRecord).readings
         untraced.early_removals = find_early_removals(readings)

@@ -1,0 +1,402 @@
+"""When replicas were behind or apart, and when they had caught up or agreed again.
+
+The checks ``replicated-log`` and ``converged`` compare the replicas' fields, but report only
+whether the comparison failed. This module follows the same fields through a trace.
+
+Suppose that n2 is down while the others commit entries 41 to 90. Its restart is a *repair*, as is
+the end of any other fault. The others go on, and have reached entry 92 when n2 first advances. It
+has *caught up* once it has committed entry 92 too. It need not draw level with them, because under
+load a follower is always a few entries behind.
+"""
+
+from __future__ import annotations
+
+import re
+from bisect import bisect_left
+from collections import defaultdict
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from functools import cached_property
+from itertools import chain, islice
+from statistics import median_low
+from typing import Any, NamedTuple
+
+import msgspec
+
+from splitbrain.sim.trace.replay import UP_AFTER, StateReplay, copy_value
+
+LAG_FACTOR = 10
+"""A replica is behind if it takes this many times as long as usual to commit an entry."""
+_SAMPLES = 400
+_ABSENT = object()
+_REPAIRS = ("heal", "recover", "resume")
+_LOG_FIELDS = ("commit_index", "chosen", "log")
+
+
+class ReplicaTrace(NamedTuple):
+    """What a trace has about the replicas.
+
+    Attributes:
+        lines: Returns the trace's lines, header first.
+        initial_states: Returns the states to which the deltas apply.
+        undone_steps: Returns the events that a crash rolled back.
+        groups: The number of each node's group. Each group has its own log.
+        field: The field that a check compares at the end of the run, or "".
+        is_sharded: Whether that field is a map, of which each key is on only some of the nodes.
+    """
+
+    lines: Callable[[], Iterable[bytes]]
+    initial_states: Callable[[], Mapping[str, Any]]
+    undone_steps: Callable[[], Container[int]]
+    groups: Mapping[str, int]
+    field: str = ""
+    is_sharded: bool = False
+
+
+class CatchUp(NamedTuple):
+    """A replica of a log that was behind at a repair, and has caught up since.
+
+    Attributes:
+        from_us: When another replica committed the first entry that this one lacked.
+        to_us: When it had caught up.
+        missed: How many entries it had to commit.
+        snapshot_from: The node whose snapshot it installed meanwhile, if any.
+    """
+
+    node: str
+    from_us: int
+    to_us: int
+    missed: int
+    snapshot_from: str | None = None
+
+
+class Disagreement(NamedTuple):
+    """A period in which the live replicas held different values of the compared field.
+
+    Attributes:
+        to_us: When they agreed again; None if they never did.
+        spans_repair: Whether a fault ended during the period.
+        ends_by_stop: Whether it ended only because a replica crashed or left.
+        value: The value on which they then agreed, if it is a number, a string or a boolean.
+    """
+
+    from_us: int
+    to_us: int | None = None
+    spans_repair: bool = False
+    ends_by_stop: bool = False
+    value: bool | int | float | str | None = None
+
+
+class Difference(NamedTuple):
+    """In how many entries, such as keys or set elements, the live replicas differ at a time."""
+
+    at_us: int
+    entries: int
+
+
+class _Event(msgspec.Struct):
+    id: int = -1
+    t: int = 0
+    node: str | None = None
+    kind: str = ""
+    src: str | None = None
+    value: msgspec.Raw = msgspec.Raw()
+    delta: dict[str, msgspec.Raw] = {}
+    effects: msgspec.Raw = msgspec.Raw(b"[]")
+
+
+class Convergence:
+    """How the replicas of one run fell behind and recovered. Each part is computed on first use."""
+
+    def __init__(self, trace: ReplicaTrace, end_us: int) -> None:
+        self.field = trace.field
+        self._trace = trace
+        self._end_us = end_us
+
+    @cached_property
+    def catch_ups(self) -> list[CatchUp]:
+        """The replicas of a log that caught up after a repair, in the order in which they did."""
+        initial = self._trace.initial_states()
+        logs: defaultdict[int, _SharedLog] = defaultdict(_SharedLog)
+        for node, group in self._trace.groups.items():
+            position = _position(initial.get(node, {}).get("fields", {}))
+            if position is not None:
+                logs[group].positions[node] = position
+        if not logs:
+            return []
+        replay = StateReplay(initial)
+        undone = self._trace.undone_steps()
+        for event in self._events(_LOG_FIELDS):
+            if event.kind in _REPAIRS:
+                for log in logs.values():
+                    log.note_repair()
+            if event.node is None or event.node not in self._trace.groups:
+                continue
+            before = _log_range(replay.fields(event.node))
+            _apply(replay, event, _LOG_FIELDS)
+            fields = replay.fields(event.node)
+            position = _position(fields)
+            log = logs[self._trace.groups[event.node]]
+            if position is not None and event.node in log.positions and event.id not in undone:
+                has_gap = _log_range(fields).start > before.stop
+                sender = event.src if has_gap and _installs_snapshot(event, fields) else None
+                log.note_step(event.t, event.node, position, sender)
+        found = [catch_up for log in logs.values() for catch_up in log.notable_catch_ups()]
+        return sorted(found, key=lambda catch_up: catch_up.to_us)
+
+    @cached_property
+    def disagreements(self) -> list[Disagreement]:
+        """The periods in which the live replicas differed in `field`, in order."""
+        periods: list[Disagreement] = []
+        current = None
+        for instant in self._instants():
+            differ = next(self._differing(instant.values), None) is not None
+            if current is None and differ:
+                current = Disagreement(instant.at_us)
+            if current is None:
+                continue
+            if instant.has_repair:
+                current = current._replace(spans_repair=True)
+            if not differ:
+                value = next(iter(instant.values.values()), None)
+                scalar = value if isinstance(value, int | float | str) else None
+                periods.append(
+                    current._replace(
+                        to_us=instant.at_us, ends_by_stop=instant.has_stop, value=scalar
+                    )
+                )
+                current = None
+        return periods if current is None else [*periods, current]
+
+    @cached_property
+    def differences(self) -> list[Difference]:
+        """A step curve of the replicas' differences in `field`; empty if they never differ.
+
+        Counting is costly, so the curve leaves out a change that another soon follows.
+        """
+        if not self.disagreements:
+            return []
+        curve = [Difference(0, 0)]
+        for instant in self._instants():
+            interval, next_interval = (
+                at_us * _SAMPLES // (self._end_us + 1) for at_us in (instant.at_us, instant.next_us)
+            )
+            if interval != next_interval:
+                entries = sum(1 for _ in self._differing(instant.values))
+                if entries != curve[-1].entries:
+                    curve.append(Difference(instant.at_us, entries))
+        return curve
+
+    def _events(self, fields: Sequence[str]) -> Iterator[_Event]:
+        """Yield the boots, stops and repairs, and the steps that may change one of some fields."""
+        texts = [msgspec.json.encode(name) + b":" for name in fields]
+        texts += [f'"kind":"{kind}"'.encode() for kind in (*UP_AFTER, *_REPAIRS)]
+        decode = msgspec.json.Decoder(_Event).decode
+        is_wanted = re.compile(b"|".join(map(re.escape, texts))).search
+        return map(decode, filter(is_wanted, islice(self._trace.lines(), 1, None)))
+
+    def _instants(self) -> Iterator[_Instant]:
+        """Yield the live replicas' values at each time that matters. Later ones mutate them."""
+        if not self.field:
+            return
+        initial = self._trace.initial_states()
+        replicas = [
+            node
+            for node in self._trace.groups
+            if self.field in initial.get(node, {}).get("fields", ())
+        ]
+        # Later deltas may build on undone ones, so those are applied too, but nobody sees them.
+        replay = StateReplay(initial)
+        undone = self._trace.undone_steps()
+        values: dict[str, Any] = {}
+        instant = None
+        for event in self._events([self.field]):
+            is_change = self.field in event.delta or event.kind in UP_AFTER
+            is_of_replica = is_change and event.node in replicas
+            if not is_of_replica and event.kind not in _REPAIRS:
+                continue
+            if instant is None or instant.at_us != event.t:
+                if instant is not None:
+                    instant.next_us = event.t
+                    yield instant
+                instant = _Instant(event.t, self._end_us + 1, values)
+            instant.has_repair |= event.kind in _REPAIRS
+            if not is_of_replica or event.node is None:
+                continue
+            if event.id in undone and event.node in values:
+                values[event.node] = copy_value(values[event.node])
+            _apply(replay, event, [self.field])
+            if not replay.is_up(event.node):
+                instant.has_stop = True
+                values.pop(event.node, None)
+            elif event.id not in undone:
+                values[event.node] = replay.fields(event.node)[self.field]
+        if instant is not None:
+            yield instant
+
+    @cached_property
+    def _holders(self) -> dict[str, set[str]]:
+        """The nodes that ever hold each key of a sharded field."""
+        holders: defaultdict[str, set[str]] = defaultdict(set)
+        for event in self._events([self.field]):
+            if event.node is not None and self.field in event.delta:
+                change = msgspec.json.decode(event.delta[self.field])
+                for key in change.get("~set", change):
+                    holders[key].add(event.node)
+        return holders
+
+    def _differing(self, values: Mapping[str, Any]) -> Iterator[object]:
+        """Yield the entries in which some replicas' values differ."""
+        if not self._trace.is_sharded:
+            yield from _differing_entries([*values.values()])
+            return
+        for key, holders in self._holders.items():
+            entries = [value.get(key) for node, value in values.items() if node in holders]
+            if not _are_equal([None if _is_deleted(entry) else entry for entry in entries]):
+                yield key
+
+
+@dataclass(slots=True)
+class _Instant:
+    """The values after all events of one time, which last until ``next_us``."""
+
+    at_us: int
+    next_us: int
+    values: Mapping[str, Any]
+    has_repair: bool = False
+    has_stop: bool = False
+
+
+@dataclass(slots=True)
+class _Lag:
+    """A replica that was at ``position`` at a repair. It has no ``target`` until it advances."""
+
+    position: int
+    target: int | None = None
+    snapshot_from: str | None = None
+
+
+class _SharedLog:
+    """How the replicas of one group commit their log.
+
+    Attributes:
+        positions: The highest index that each replica has ever committed. A restart may reset its
+            commit index, but that makes it miss nothing.
+    """
+
+    def __init__(self) -> None:
+        self.positions: dict[str, int] = {}
+        self._indexes: list[int] = []  # each new highest position
+        self._times_us: list[int] = []  # and when it was reached
+        self._delays_us: list[int] = []
+        self._lags: dict[str, _Lag] = {}
+        self._catch_ups: list[CatchUp] = []
+
+    def note_repair(self) -> None:
+        for node, position in self.positions.items():
+            if self._indexes and position < self._indexes[-1]:
+                self._lags.setdefault(node, _Lag(position)).target = None
+
+    def note_step(self, at_us: int, node: str, position: int, snapshot_from: str | None) -> None:
+        lag = self._lags.get(node)
+        if lag is not None and snapshot_from is not None:
+            lag.snapshot_from = snapshot_from
+        if position <= self.positions[node]:
+            return
+        self.positions[node] = position
+        if lag is not None:
+            if lag.target is None:
+                lag.target = self._indexes[-1]
+            if position >= lag.target:
+                from_us = self._first_committed_us(lag.position + 1)
+                missed = lag.target - lag.position
+                self._catch_ups.append(CatchUp(node, from_us, at_us, missed, lag.snapshot_from))
+                del self._lags[node]
+        if self._indexes and position <= self._indexes[-1]:
+            self._delays_us.append(at_us - self._first_committed_us(position))
+        else:
+            self._indexes.append(position)
+            self._times_us.append(at_us)
+
+    def notable_catch_ups(self) -> list[CatchUp]:
+        """Return the catch-ups, without those of entries that were merely in flight at a repair."""
+        patience_us = LAG_FACTOR * median_low(self._delays_us or [0])
+        return [one for one in self._catch_ups if one.to_us - one.from_us > patience_us]
+
+    def _first_committed_us(self, index: int) -> int:
+        return self._times_us[bisect_left(self._indexes, index)]
+
+
+def _apply(replay: StateReplay, event: _Event, fields: Iterable[str]) -> None:
+    delta = {name: msgspec.json.decode(event.delta[name]) for name in fields if name in event.delta}
+    replay.apply({"node": event.node, "kind": event.kind, "delta": delta})
+
+
+def _installs_snapshot(event: _Event, fields: Mapping[str, Any]) -> bool:
+    """Return whether a step's snapshot came from its message.
+
+    A gap in the log does not prove that, since a node may append entries and compact them at once.
+    """
+    for effect in msgspec.json.decode(event.effects):
+        match effect:
+            case {"observe": {"$": "SnapshotTaken", "installed": bool(is_installed)}}:
+                return is_installed
+    match fields.get("machine"):
+        case {"$": str(name)}:  # a message that carries a whole state machine
+            return b'"$":' + msgspec.json.encode(name) in bytes(event.value)
+    return False
+
+
+def _position(fields: Mapping[str, Any]) -> int | None:
+    """Return the last index that a node has committed, or None if it has no replicated log."""
+    if type(index := fields.get("commit_index")) is int:
+        return index
+    chosen = _indexes_of(fields.get("chosen"))
+    return None if chosen is None else chosen.stop - 1
+
+
+def _log_range(fields: Mapping[str, Any]) -> range:
+    indexes = _indexes_of(fields.get("log" if "commit_index" in fields else "chosen"))
+    return range(0) if indexes is None else indexes
+
+
+def _indexes_of(log: Any) -> range | None:
+    """Return the indexes of a traced `Log`, or None for any other value."""
+    match log:
+        case {"first": int(first), "entries": list(entries)}:
+            return range(first, first + len(entries))
+    return None
+
+
+def _are_equal(values: Sequence[Any]) -> bool:
+    return all(value == values[0] for value in values[1:])
+
+
+def _is_deleted(entry: Any) -> bool:
+    return isinstance(entry, dict) and entry.get("death") is not None and entry.get("value") is None
+
+
+def _differing_entries(values: Sequence[Any], *, is_nested: bool = False) -> Iterator[object]:
+    """Yield the keys and elements in which traced values differ, looking into records."""
+    if _are_equal(values):
+        return
+    if all(isinstance(value, dict) for value in values):
+        for key in dict.fromkeys(chain(*values)):
+            entries = [value.get(key, _ABSENT) for value in values]
+            if "$" in values[0]:
+                yield from _differing_entries(entries, is_nested=True)
+                continue
+            if not is_nested:  # as in the check, since nodes discard tombstones at different times
+                entries = [_ABSENT if _is_tombstone(entry) else entry for entry in entries]
+            if not _are_equal(entries):
+                yield key
+    elif all(isinstance(value, list) for value in values):
+        elements = [{*map(msgspec.json.encode, value)} for value in values]
+        unshared = set.union(*elements) - set.intersection(*elements)
+        yield from sorted(unshared) or ["order"]
+    else:
+        yield "value"
+
+
+def _is_tombstone(entry: Any) -> bool:
+    return _is_deleted(entry) and "value" in entry
