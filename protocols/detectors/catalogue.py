@@ -82,11 +82,11 @@ def build_estimator(name: str, **params: object) -> Estimator:
                 f"it takes: {', '.join(takes)}"
             )
     for given, value in params.items():
-        _check_parameter_type(name, given, value, takes[given])
+        check_parameter_type(name, given, value, takes[given])
     return make(**params)
 
 
-def _check_parameter_type(name: str, parameter: str, value: object, default: object) -> None:
+def check_parameter_type(name: str, parameter: str, value: object, default: object) -> None:
     """Raise TypeError for a parameter of the wrong type, which would otherwise fail much later."""
     if value is None and (default is None or parameter == "first_heartbeat_estimate_us"):
         return

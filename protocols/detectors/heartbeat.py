@@ -131,8 +131,8 @@ class PushHeartbeat:
             peers, or on a directed topology the nodes that can send to it. A node never monitors
             itself.
         interval_us: The heartbeat interval. Heartbeats keep a fixed schedule, without drift.
-        detectors: The estimators by name, which all see the same heartbeats. In Python, pairs of a
-            name and a fresh estimator. Default: one fixed timeout, named "heartbeat".
+        detectors: The estimators by name, which all see the same heartbeats. The constructor takes
+            pairs of a name and a fresh estimator. Default: one fixed timeout, named "heartbeat".
         first_beat_us: The delay or delay range before the first heartbeat. None draws it from one
             interval, so that nodes that boot together are not synchronized.
         initial_grace_us: The timeout while an estimator has no deadline, as before the first

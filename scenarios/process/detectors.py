@@ -3,16 +3,19 @@
     detectors:
       fixed: {use: fixed, timeout: 3s}
       phi: {use: akka, threshold: 8}
+      mine: {use: "patient:Doubling", floor: 2s}
 
-``use`` names an estimator in :data:`splitbrain.protocols.detectors.catalogue.KINDS` and defaults to
-the detector's own name. The other keys are the estimator's parameters; ``timeout_us`` is written as
-``timeout: 3s``.
+``use`` names an estimator in :data:`splitbrain.protocols.detectors.catalogue.KINDS`, or a user's
+class, and defaults to the detector's own name. The other keys are the estimator's parameters;
+``timeout_us`` is written as ``timeout: 3s``.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
+from contextlib import nullcontext, suppress
 from copy import copy
+from functools import partial
 from typing import Any
 
 from splitbrain.protocols.api import Context
@@ -20,7 +23,10 @@ from splitbrain.protocols.derived_defaults import derive_defaults
 from splitbrain.protocols.detectors.catalogue import KINDS, build_estimator
 from splitbrain.protocols.detectors.estimator import Estimator
 from splitbrain.protocols.detectors.gossip_heartbeat import with_default_timeouts
+from splitbrain.scenarios.process.class_loading import without_user_imports
 from splitbrain.scenarios.process.parameter_types import read_named, written_name
+from splitbrain.scenarios.process.plugins import PATH_SCHEMA
+from splitbrain.scenarios.process.user_estimators import UserEstimator
 from splitbrain.scenarios.releases import CURRENT, as_stored_by, parse_release
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.units import parse_duration
@@ -44,12 +50,14 @@ def configured_detectors(
     """Return the estimators of a trace's run, with their defaults derived as they were in it.
 
     Return () if the run has no ``detectors``, or a protocol of the user's reads them its own way.
-    For ``gossip-heartbeat``, pass the number of members, on which its default timeout depends.
+    A user's estimator is left out unless its module is already imported, because viewing a run
+    imports no user code. For ``gossip-heartbeat``, pass the number of members, on which its default
+    timeout depends.
     """
     parameters = header.get("parameters") or {}
     stored = as_stored_by(header.get("scenario") or {}, header.get("version"))
     try:
-        detectors = parse_detectors(parameters.get("detectors"))
+        detectors = _parse_without_imports(parameters.get("detectors"))
         if not parse_release(stored.get("release", CURRENT)).derives_timing:
             return detectors
         interval_us = parse_duration(parameters.get("interval", "1s"))
@@ -60,35 +68,78 @@ def configured_detectors(
         return ()
 
 
+def _parse_without_imports(value: object) -> tuple[tuple[str, Estimator], ...]:
+    if not isinstance(value, Mapping):
+        raise FieldError(value, _EXAMPLE)
+    detectors = []
+    with without_user_imports():
+        for name, options in value.items():
+            with suppress(FieldError) if _names_class(options) else nullcontext():
+                detectors.append((str(name), _parse_one(str(name), options)))
+    return tuple(detectors)
+
+
+def _names_class(options: object) -> bool:
+    use = options.get("use") if isinstance(options, Mapping) else None
+    return isinstance(use, str) and ":" in use
+
+
 def _parse_one(name: str, options: object) -> Estimator:
     if not isinstance(options, Mapping):
         raise FieldError(options, _OPTIONS)
+    if _names_class(options):
+        return _parse_user_estimator(options["use"], options)
     kind = options.get("use", name)
     if not isinstance(kind, str) or kind not in KINDS:
         path = ("use",) if "use" in options else ()
-        raise unknown_name_error(kind, KINDS, "a kind of detector (set with the key 'use')", path)
+        what = "a kind of detector (set with the key 'use', which also takes module:Class)"
+        raise unknown_name_error(kind, KINDS, what, path)
     _, defaults = KINDS[kind]
     given = read_named(
-        options,
-        {"use": kind, **defaults},
-        lambda name, value: (
-            parse_duration(value) if name.endswith("_us") and value is not None else value
-        ),
-        what=f"the parameters of {kind}",
+        options, {"use": kind, **defaults}, _read_bundled, what=f"the parameters of {kind}"
     )
     given.pop("use", None)
-    return _build_estimator(kind, given, options)
+    return _build_estimator(kind, partial(build_estimator, kind), given, options)
 
 
-def _build_estimator(kind: str, given: dict[str, Any], options: Mapping[str, object]) -> Estimator:
+def _read_bundled(name: str, value: object) -> object:
+    return parse_duration(value) if name.endswith("_us") and value is not None else value
+
+
+def _parse_user_estimator(path: str, options: Mapping[Any, object]) -> Estimator:
     try:
-        return build_estimator(kind, **given)
+        estimator = UserEstimator(path)
+    except FieldError as error:
+        raise error.with_path_prefix("use") from None
+
+    def read(name: str, value: object) -> object:
+        parse = estimator.parse_own if name in estimator.own else _read_bundled
+        return parse(name, value)
+
+    given = read_named(
+        options,
+        {"use": path, **estimator.inherited, **estimator.own},
+        read,
+        what=f"the parameters of {path}",
+        needed=estimator.required,
+        missing="a value, it has no default",
+    )
+    del given["use"]
+    return _build_estimator(path, estimator.build, given, options)
+
+
+def _build_estimator(
+    kind: str, build: Callable[..., Estimator], given: dict[str, Any], options: Mapping[str, object]
+) -> Estimator:
+    try:
+        return build(**given)
     except FieldError:
         raise
-    except (TypeError, ValueError) as error:
-        why = str(error)
-        mentioned = [name for name in given if name in why]
-        path = (written_name(mentioned[0]),) if mentioned else ()
+    except Exception as error:  # a user's code may fail in any way
+        is_refusal = isinstance(error, TypeError | ValueError)
+        why = str(error) if is_refusal else f"{type(error).__name__}: {error}"
+        mentioned = [written_name(name) for name in given if name in why]
+        path = (mentioned[0],) if mentioned and mentioned[0] in options else ()
         wrong = options[path[0]] if path else dict(options)
         raise FieldError(wrong, f"valid parameters for {kind} ({why})", path=path) from None
 
@@ -105,18 +156,21 @@ def misplaced_parameter_hint(key: str, value: object) -> str:
 def detectors_schema() -> dict[str, Any]:
     """Return the JSON Schema of a scenario's ``detectors`` parameter.
 
-    The schema checks parameter names, but not whether they suit the chosen kind of detector.
+    The schema checks parameter names, but not whether they suit the chosen kind of detector. A
+    user's class may have any parameters.
     """
     durations = {"anyOf": [{"$ref": "#/$defs/duration"}, {"type": "null"}]}
     names = {name for _, defaults in KINDS.values() for name in defaults}
     properties = {
         written_name(name): durations if name.endswith("_us") else {} for name in sorted(names)
     }
-    options = {
+    bundled = {
         "type": "object",
         "properties": {"use": {"enum": list(KINDS)}, **properties},
         "additionalProperties": False,
     }
+    user_class = {"type": "object", "properties": {"use": PATH_SCHEMA}, "required": ["use"]}
+    options = {"anyOf": [bundled, user_class]}
     return {"type": "object", "minProperties": 1, "additionalProperties": options}
 
 

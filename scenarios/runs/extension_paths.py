@@ -15,12 +15,13 @@ _SETTINGS = re.compile(
     r"(?P<protocols>protocol(\.\w+)?)|(?P<seeded_bugs>mistake)|(?P<checks>checks)"
     r"|(?P<simpy>simpy)|(?P<metrics>metrics)|(?P<models>checks\..+\.model)|(?P<workloads>traffic\.workload)"
     r"|(?P<machines>(traffic|parameters|node_parameters)(\.[^.]+)?\.machine)"
+    r"|(?P<estimators>(parameters|node_parameters|faults)\.(.+\.)?detectors(\..+)?\.use)"
 )
-"""The paths of the settings that name an extension, by entry point group."""
+"""The paths of the settings that name an extension, by entry point group if it has one."""
 _INDEX = re.compile(r"\.\d+\b|\[\d+]")  # a list index in a path: ".0" or "[0]"
 _SECTIONS = (
     *("protocol", "mistake", "checks", "metrics", "traffic", "parameters", "node_parameters"),
-    "simpy",
+    *("simpy", "faults"),  # a restart may change a node's parameters
 )
 
 
@@ -39,6 +40,8 @@ def extension_paths(raw: Mapping[str, Any]) -> tuple[str, ...]:
 def _path(group: str, name: str) -> str | None:
     if group == "simpy":  # there are neither bundled processes nor entry points
         return name
+    if group == "estimators":
+        return name if ":" in name and _is_estimator(name) else None
     registry = REGISTRIES.get(group)
     if registry is None or (path := registry.path_of(name)) is None:
         return None
@@ -47,6 +50,16 @@ def _path(group: str, name: str) -> str | None:
     except FieldError:  # such as the value of a protocol's own parameter called ``machine``
         return None
     return path
+
+
+def _is_estimator(path: str) -> bool:
+    from splitbrain.scenarios.process.user_estimators import UserEstimator  # imports the detectors
+
+    try:
+        UserEstimator(path)
+    except FieldError:  # a user's protocol may read a parameter `detectors` in its own way
+        return False
+    return True
 
 
 def _names(value: object, setting: str) -> Iterator[tuple[str, str]]:
