@@ -193,3 +193,8 @@ def test_a_suggested_name_is_allowed() -> None:
     for name in ("LamportMutex", "2pc", "HTTPServer", "a--b", "Ω-omega"):
         tried = new._suggest_name(name).removeprefix("; try ")
         new._check_name(tried)
+
+
+def test_the_starter_protocol_runs_on_three_nodes(splitbrain: Splitbrain) -> None:
+    splitbrain("new", "protocol", "three_nodes")
+    assert splitbrain("run", "three_nodes.yaml", "--set", "nodes=3", "--json").exit_code == 0
