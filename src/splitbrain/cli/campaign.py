@@ -20,6 +20,7 @@ from splitbrain.cli.common import (
     with_examples,
 )
 from splitbrain.cli.error_handling import INTERRUPTED, worst_exit_code
+from splitbrain.cli.name_notices import fixed_faults_notice
 from splitbrain.cli.options import out_option, time_option
 from splitbrain.cli.seed_options import given_seed_option, seeds_option
 from splitbrain.cli.seed_runner import pool_of, run_seeds, seed_time_option, workers_option
@@ -154,6 +155,8 @@ def command(
         seeds = range(1, _TRACED_SEEDS + 1)
         if not (quiet or as_json):
             note(f"Running {_TRACED_SEEDS} seeds; for more, pass --num-seeds N or --time 10m")
+    if not (quiet or as_json) and (notice := fixed_faults_notice(scenario, campaign.scenario)):
+        note(notice)
     pool, quiet = pool_of(on, workers), quiet or as_json
     try:
         path = ctx.with_resource(claim_folder(campaign, out, resume=resume or new is not None))

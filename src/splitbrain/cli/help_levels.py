@@ -8,6 +8,7 @@ from typing import Any
 import click
 
 from splitbrain._runtime.text import pluralize
+from splitbrain.cli.usage_hints import explain_extra_arguments, explain_scenario_key
 
 _FULL_HELP = "splitbrain.full_help"
 _MAX_SHORT_EXAMPLES = 4
@@ -60,6 +61,23 @@ class TwoLevelCommand(click.Command):
         settings["epilog"] = examples(*example_lines)
         super().__init__(*args, **settings)
         self.example_lines, self.common_options = example_lines, common_options
+
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        if ctx.allow_extra_args or ctx.resilient_parsing or not self._changes_scenario():
+            return super().parse_args(ctx, args)
+        ctx.allow_extra_args = True  # so that click returns them
+        try:
+            extra = super().parse_args(ctx, [*args])
+        except click.NoSuchOption as error:
+            raise explain_scenario_key(error, args) from None
+        if extra:
+            raise explain_extra_arguments(ctx, extra)
+        return extra
+
+    def _changes_scenario(self) -> bool:
+        """Return whether the command takes a scenario, and ``--set`` to change it."""
+        has_argument = any(isinstance(one, click.Argument) for one in self.params)
+        return has_argument and any(one.name == "changes" for one in self.params)
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         if not (omitted := self._omitted_options(ctx)):

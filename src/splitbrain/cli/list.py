@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import textwrap
 from typing import TYPE_CHECKING, Any
 
@@ -15,6 +16,7 @@ if TYPE_CHECKING:
     from splitbrain.scenarios.model import Scenario
 
 _HEADS = {"library": "scenario", "incidents": "incident", "hunts": "fuzzing", "lessons": "lesson"}
+_SEEDED_BUG_WORDS = re.compile(r"\b(bug|mistake|seeded)", re.IGNORECASE)
 
 
 @with_examples(
@@ -55,11 +57,13 @@ def command(as_json: bool, word: str | None = None, everything: bool = False) ->
         if rows:
             header = (_HEADS[group], "protocol", "nodes", "duration", "title")
             tables.append("\n".join(table(header, rows, (2, 3))))
-    if not tables:
+    if tables:
+        print_text("\n\n".join(tables))
+        note("\nsplitbrain show NAME describes one; splitbrain run NAME runs it")
+    else:
         note(f"No name, title or protocol contains {word!r}. Try a shorter word, or list --all.")
-        return
-    print_text("\n\n".join(tables))
-    note("\nsplitbrain show NAME describes one; splitbrain run NAME runs it")
+    if word and _SEEDED_BUG_WORDS.search(word):
+        note("splitbrain mistakes lists the seeded bugs, which --mistake NAME adds to a scenario")
 
 
 def _print_overview() -> None:
