@@ -1,14 +1,14 @@
 name: raft-chaos-safety
-title: Raft stays safe under every kind of fault that it claims to tolerate
+title: Raft stays safe under random faults while its membership changes
 text: |
-  The nemesis injects crashes (including mid-step), pauses, slow nodes, partitions of all shapes,
-  clock skew, full or slow disks, torn writes, and dropped, delayed, reordered, duplicated and held
-  messages. Some faults never end, and any number of servers may be down. Meanwhile the cluster
-  performs single-server and joint membership changes, leadership transfers, snapshots and follower
-  reads. It may be unavailable but must never return a wrong result. Raft assumes stable storage
-  (dissertation, section 3.8), so disk:lose-unsynced, disk:wipe and disk:corrupt are excluded. It is
-  not Byzantine fault tolerant, so link:corrupt-deliver is excluded too; detected corruption drops
-  the message.
+  Each seed draws only a few faults. Over many seeds, the nemesis injects crashes (including
+  mid-step), pauses, slow nodes, partitions of all shapes, clock skew, full or slow disks, torn
+  writes, and dropped, delayed, reordered, duplicated and held messages. Some faults never end, and
+  any number of servers may be down. Meanwhile the cluster performs single-server and joint
+  membership changes, leadership transfers, snapshots and follower reads. It may be unavailable but
+  must never return a wrong result. Raft assumes stable storage (dissertation, section 3.8), so
+  disk:lose-unsynced, disk:wipe and disk:corrupt are excluded. It is not Byzantine fault tolerant,
+  so link:corrupt-deliver is excluded too; detected corruption drops the message.
 protocol: raft
 parameters:
   election_timeout: [150ms, 300ms]

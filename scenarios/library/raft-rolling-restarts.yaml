@@ -1,10 +1,10 @@
 name: raft-rolling-restarts
-title: Raft stays available during a rolling restart
+title: Raft loses no request during a rolling restart
 text: |
   n1 to n5 are each down for one second, two seconds apart, so at least four are always up.
-  Leadership is transferred to n3 just before its turn (dissertation, section 3.10), so that one
-  restart hits the leader. Operations wait at most for an election and none fails. Every server
-  catches up, partly from snapshots.
+  Leadership is transferred to n3 just before its turn (dissertation, section 3.10), so that a
+  restart hits the leader; a later one may hit its successor. Operations then wait for an election
+  and a retry, but none fails. Every server catches up, partly from snapshots.
 protocol: raft
 parameters:
   election_timeout: [150ms, 300ms]
