@@ -46,7 +46,7 @@ def recovery_notes(run: RunResult) -> tuple[str, ...]:
     if not calls:
         return ()
     recovery = recovers.recovery_of(run)
-    late = [call for call in calls if call.outcome is None or (call.completed_us or 0) > since_us]
+    late = _unfinished_at(calls, since_us)
     if not any(map(has_succeeded, late)):
         return () if run.is_recovery_probed else tuple(_untested(run, calls, since_us))
     if recovery is None:
@@ -57,6 +57,18 @@ def recovery_notes(run: RunResult) -> tuple[str, ...]:
     if run.on == "simulator":
         notes += _stranded(run, recovery)
     return tuple(notes)
+
+
+def is_recovery_untested(run: RunResult) -> bool:
+    """Return whether a run's notes on recovery say only that it was not tested."""
+    since_us = _last_disturbance_us(run)
+    if not run.recovery_notes or since_us is None:
+        return False
+    return not any(map(has_succeeded, _unfinished_at(operations_of(run), since_us)))
+
+
+def _unfinished_at(calls: Calls, at_us: int) -> Calls:
+    return [call for call in calls if call.outcome is None or (call.completed_us or 0) > at_us]
 
 
 def _last_disturbance_us(run: RunResult) -> int | None:

@@ -40,13 +40,15 @@ def is_administrative_entry(scenario: Scenario, item: WorkItem) -> bool:
 class RejectionCount:
     """Call and rejection counts for one type of administrative operation.
 
-    ``last`` is the reason for the most recent rejection.
+    ``refused`` counts all calls that did not succeed, and ``last`` is the reason for the latest.
+    ``unknown`` of them were not rejected, but may yet have taken effect.
     """
 
     operation: str
     calls: int = 0
     refused: int = 0
     last: str = ""
+    unknown: int = 0
 
     @property
     def always(self) -> bool:
@@ -58,7 +60,10 @@ class RejectionCount:
 
         The data includes the reason for the most recent rejection.
         """
-        return {field.name: getattr(self, field.name) for field in fields(self)}
+        data = {field.name: getattr(self, field.name) for field in fields(self)}
+        if not self.unknown:
+            del data["unknown"]
+        return data
 
 
 def rejected_operations(
@@ -78,6 +83,8 @@ def rejected_operations(
         count.calls += 1
         if not _succeeded(record, observations):
             count.refused += 1
+            if record.outcome is None or record.outcome.kind != "fail":
+                count.unknown += 1
             count.last = "no answer" if record.outcome is None else str(record.outcome.value)
     return [count for count in counts.values() if count.refused]
 

@@ -196,14 +196,34 @@ def test_missing_majority_is_the_cause_if_the_servers_run_raft():
     "changes",
     [
         {"protocol": "abd"},
-        {"protocol": "raft", "parameters": {"learners": ["n1"]}},
         {"protocol": "multi-paxos", "parameters": {"phase_1": 1, "phase_2": 3}},
     ],
-    ids=["no leader", "a learner", "flexible quorums"],
+    ids=["no leader", "flexible quorums"],
 )
 def test_missing_majority_is_only_mentioned_if_the_quorum_may_be_another(changes):
     (cause,) = explain(run_of(TWO_DOWN, **changes)).causes
     assert cause.kind == "no-majority" and cause.is_circumstantial
+
+
+def test_missing_majority_is_counted_without_the_learners():
+    (cause,) = explain(run_of(TWO_DOWN, protocol="raft", parameters={"learners": ["n1"]})).causes
+    assert not cause.is_circumstantial
+    assert cause.text.endswith("voters in force (n2, n3) was up and connected: n2 was down")
+
+
+def test_missing_majority_is_counted_among_the_voters_of_an_uncommitted_change():
+    remove = {"invoke": "ChangeMembership", "with": {"changes": [{"remove": "n3"}]}}
+    workload = [{"at": "550ms", "node": "leader", **remove}]
+    faults = [{"at": "0s", "crash": "n1"}]
+    (cause,) = explain(run_of(TWO_DOWN, protocol="raft", workload=workload, faults=faults)).causes
+    assert not cause.is_circumstantial
+    assert cause.text.endswith("voters in force (n1, n2) was up and connected: n1 was down")
+
+
+def test_missing_majority_stays_the_cause_after_another_administrative_operation():
+    workload = [{"at": "400ms", "node": "n1", "invoke": "TakeSnapshot"}]
+    (cause,) = explain(run_of(TWO_DOWN, protocol="raft", workload=workload)).causes
+    assert not cause.is_circumstantial and "of the 3 servers" in cause.text
 
 
 def test_missing_majority_is_only_mentioned_if_the_seed_fails_without_the_crashes():

@@ -64,11 +64,11 @@ def test_every_family_says_something_about_a_run_that_does_not_suit_it(family):
     assert all(0 < len(line) <= 100 and "None" not in line for line in lines)
 
 
-def test_a_users_family_gets_one_safe_line():
+def test_a_users_family_gets_two_safe_lines_at_most():
     found = {"wait_us": 2_500_000, "name": "a\nb\x1b[2J", "many": list(range(99))}
-    (line,) = brief_metric_lines({"metrics": {"mine:queue": found}})
+    line, rest = brief_metric_lines({"metrics": {"mine:queue": found}})
     assert line.startswith("mine:queue: wait 2.50s, name a b\\x1b[2J, many 0, 1")
-    assert len(line) == 100
+    assert len(line) <= 100 and len(rest) <= 100 and rest.endswith(", …")
 
 
 def test_a_skipped_metric_says_why():

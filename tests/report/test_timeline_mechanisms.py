@@ -262,10 +262,11 @@ def test_cooperative_termination_names_the_participant_that_ends_the_doubt():
         "crash": "trigger",
         "escape": 1,
     }
-    commit, fault, learning = texts(
+    commit, fault, spared, learning = texts(
         run_of(COMMIT, faults=[crash], parameters={"cooperative": True})
     )
     assert (commit, fault) == ("T1 commits: n2, n3 voted yes", "n1 (coordinator) crashes")
+    assert spared == "n2 learns that T1 committed"
     assert learning.startswith("n3 learns from n2 that T1 committed, after")
 
 

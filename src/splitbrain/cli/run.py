@@ -285,7 +285,7 @@ def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
                 wait_for_figures = meanwhile.enter_context(plotting)
             result = store_run(run, folder, view=not settings.no_trace)
         if not settings.as_json:
-            _print_footer(location_lines(result) if verbose else next_commands(result))
+            _print_footer(location_lines(result) if verbose else next_commands(result, run))
             _suggest_missing_sections(run)
         if settings.plot is not None:
             draw_into(run, settings.plot)

@@ -6,13 +6,14 @@ import textwrap
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
-from splitbrain._runtime.text import pluralize, truncate
+from splitbrain._runtime.text import pluralize
 from splitbrain.report.metrics import flatten_values
 from splitbrain.report.number_format import NOTHING, duration, percent
 from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import columns
 
 _WIDTH = 100
+_MAX_ROWS = 2
 _Metric = Mapping[str, Any]
 
 
@@ -23,7 +24,14 @@ def brief_metric_lines(result: Mapping[str, Any]) -> Iterator[str]:
         if metric and family in ("qos", "qos-over-seeds"):
             yield from _detector_table(metric, is_violated=result.get("verdict") == "violated")
         elif metric or family not in skipped:
-            yield truncate(one_line(_line(family, metric)), _WIDTH)
+            yield from textwrap.wrap(
+                one_line(_line(family, metric)),
+                _WIDTH,
+                subsequent_indent="  ",
+                break_on_hyphens=False,
+                max_lines=_MAX_ROWS,
+                placeholder=" …",
+            )
         if family == "maelstrom":
             yield from (f"warning: {one_line(text)}" for text in metric.get("warnings", ()))
         if family in skipped:  # wrapped, because the end says how to fix it
@@ -131,7 +139,7 @@ def _gossip(rumors: _Metric) -> str:
 def _operations(metric: _Metric) -> str:
     total = sum(metric[kind] for kind in ("ok", "fail", "info", "open"))
     text = f"{metric['ok']:,} of {pluralize(total, 'operation')} succeeded"
-    if metric["ok"] > 0:
+    if metric["ok"] > 0 and metric["latency_us"]["p50"]:  # local operations take no time
         text += f" (median {duration(metric['latency_us']['p50'])})"
     if metric["open"] > 0:
         text += f", {metric['open']:,} unfinished"
@@ -152,7 +160,9 @@ def _elections(metric: _Metric) -> str:
     leaderless_us = metric["leaderless"]["total_us"]
     several_us = metric["several_leaders"]["total_us"]
     leaders = pluralize(metric["elected"], "leader")
-    text = f"{leaders} elected; no leader for {duration(leaderless_us)} in all"
+    text = f"{leaders} elected"
+    if leaderless_us:
+        text += f"; no leader for {duration(leaderless_us)} in all"
     if all(tenure["ended"] for tenure in metric["leaderships"]):
         text += ", and none at the end"
     return f"{text}; several at once for {duration(several_us)}" if several_us else text

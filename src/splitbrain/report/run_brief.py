@@ -6,17 +6,22 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime import shell
-from splitbrain._runtime.text import is_repetition, join_first, join_with_and, pluralize, truncate
+from splitbrain._runtime.text import is_repetition, join_first, pluralize, truncate
 from splitbrain.report import run_summary
 from splitbrain.report.explanation import explain
 from splitbrain.report.explanation.brief import WIDTH, first_few, wrapped
 from splitbrain.report.many_runs import note_lines
 from splitbrain.report.metrics_brief import brief_metric_lines, describe_transactions
 from splitbrain.report.run_timeline import timeline
+from splitbrain.report.run_timeline.record import is_cut_short
 from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import coloured
+from splitbrain.scenarios.changed_settings import (
+    bundled_original,
+    describe_changed_settings,
+    own_description,
+)
 from splitbrain.scenarios.checks.check_names import CheckName
-from splitbrain.scenarios.checks.checker_inputs import is_bundled
 from splitbrain.scenarios.checks.commit import in_doubt
 from splitbrain.scenarios.checks.contracts import is_measurable
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
@@ -25,12 +30,14 @@ from splitbrain.scenarios.checks.histories import operations_of
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.reading.overrides import format_settings
+from splitbrain.scenarios.recovery_notes import is_recovery_untested
 from splitbrain.sim.check.evidence import untested_required_rules
 from splitbrain.sim.check.result import Ok, without_title
 from splitbrain.sim.faults.describe import describe
 from splitbrain.sim.units import format_seconds
 
 if TYPE_CHECKING:
+    from splitbrain.scenarios.model import Scenario
     from splitbrain.scenarios.runs.fault_entries import FaultEntry
     from splitbrain.scenarios.runs.result import RunResult
     from splitbrain.sim.check.result import Result
@@ -51,16 +58,16 @@ def up_to_verdict(run: RunResult) -> Iterator[str]:
     """Yield the first part of the short report, which no rerun can change."""
     scenario = run.scenario
     result = run.to_json()
-    heading = run_summary.scenario_heading(scenario)
-    if scenario.mistake:
-        heading = f"{scenario.name} with the seeded bug {scenario.mistake}"
     real = " on real processes over grpc" if run.on == "grpc" else ""
     length = format_seconds(run.end_us)
+    if is_cut_short(run):
+        length = f"cut short at {length}"
     size = f"{pluralize(len(scenario.nodes), 'node')}{real}, {length}, seed {run.seed}"
-    yield from wrapped(f"{heading} ({size})")
+    yield from wrapped(f"{_heading(scenario)} ({size})")
     if scenario.drawn:
         drawn = one_line(f"drawn: {format_settings(scenario.drawn)}")
         yield drawn if len(drawn) <= WIDTH else truncate(drawn, WIDTH - len(_MORE)) + _MORE
+    yield from run_summary.description_lines(run)
     if lines := [*timeline(run).lines()]:
         yield from ("", *lines)
     if metrics := [*brief_metric_lines(result)]:
@@ -76,6 +83,17 @@ def after_verdict(run: RunResult) -> Iterator[str]:
         remarks = [wrapped(remark, "  ") for remark in _not_tested(run)]
         yield from first_few(remarks, _MAX_REMARK_LINES, "remarks")
     yield from run_summary.caveats(run, run.to_json())
+
+
+def _heading(scenario: Scenario) -> str:
+    """Name a scenario, with its title unless another seeded bug or setting may make that false."""
+    original = bundled_original(scenario.raw)
+    changes = describe_changed_settings(scenario.raw)
+    if scenario.mistake == (original.mistake if original else None):
+        heading = run_summary.scenario_heading(scenario)
+        return f"{heading}, with the seeded bug {scenario.mistake}" if scenario.mistake else heading
+    bug = f"the seeded bug {scenario.mistake}" if scenario.mistake else "no seeded bug"
+    return f"{scenario.name} with {bug} and {changes}" if changes else f"{scenario.name} with {bug}"
 
 
 def _verdict(run: RunResult) -> Iterator[str]:
@@ -117,7 +135,10 @@ def _labelled(run: RunResult, verdict: str, text: str) -> Iterator[str]:
     first_line, *other_lines = wrapped(f"{label}: {text}")
     yield coloured(verdict, label) + first_line[len(label) :]
     yield from other_lines
-    yield from note_lines({"notes": run.notes})
+    notes = run.notes
+    if verdict == "unknown" and is_recovery_untested(run):  # the verdict has said as much
+        notes = [note for note in notes if note not in run.recovery_notes]
+    yield from note_lines({"notes": notes})
 
 
 def _name_all_checks(run: RunResult) -> str:
@@ -205,8 +226,6 @@ def _not_tested(run: RunResult) -> Iterator[str]:
     if idle and run.verdict.rule != "faults-take-effect":
         listed = "; ".join(idle) if len(idle) < 3 else f"{len(idle)} faults{_MORE}"
         yield f"no effect: {listed}"
-    for listed in _distinct(_list_unused_rules(run, name, result) for name, result in held):
-        yield f"did not apply to this run: {listed}"
 
 
 def _describe_idle(entry: FaultEntry) -> str:
@@ -217,24 +236,7 @@ def _describe_idle(entry: FaultEntry) -> str:
     return f"{len(entry.idle):,} of {len(entry.repetitions):,} repetitions ({what})"
 
 
-def _list_unused_rules(run: RunResult, name: str, result: Result) -> str:
-    """Name the optional rules of which a run had no instance, or what they are about."""
-    rules = [rule for rule in result.not_tested if rule not in untested_required_rules(result)]
-    skipped = {invariant for invariant, _ in result.skipped}
-    if not is_bundled(run.scenario):  # the report then lists the skipped rules with their reasons
-        rules = [rule for rule in rules if rule.id not in skipped]
-    if len(rules) <= 2:
-        listed = "; ".join(f"“{rule.text}”" if rule.text else rule.id for rule in rules)
-        if rules and all(rule.unit and rule.id not in skipped for rule in rules):
-            listed += f", since it had no {' or '.join(rule.unit for rule in rules)}"
-        return listed
-    units = [*dict.fromkeys(rule.unit for rule in rules)]
-    if len(units) > _MAX_LISTED or not all(units):
-        return f"{len(rules)} rules of {name} (see --json)"
-    return f"the rules on {join_with_and(units)}"
-
-
-def next_commands(result: Mapping[str, Any]) -> Iterator[str]:
+def next_commands(result: Mapping[str, Any], run: RunResult | None = None) -> Iterator[str]:
     """Yield what to open or type next, given the JSON result of a saved run."""
     artifacts = result["artifacts"]
     folder = shell.quote(artifacts["folder"])
@@ -245,5 +247,12 @@ def next_commands(result: Mapping[str, Any]) -> Iterator[str]:
         yield f"watch:    splitbrain view {folder} --open"
     if result["verdict"] == "violated":
         yield f"explain:  splitbrain explain {folder}"
-        if "on" not in result:  # only simulated runs can be shrunk
+        is_demonstration = run is not None and _is_scripted_demonstration(run)
+        if "on" not in result and not is_demonstration:  # only simulated runs can be shrunk
             yield f"minimize: {shell.with_trust(f'splitbrain shrink {folder}')}"
+
+
+def _is_scripted_demonstration(run: RunResult) -> bool:
+    """Return whether a bundled scenario ran as it is, with faults that were chosen by hand."""
+    scenario = run.scenario
+    return not scenario.has_optional_faults and bool(own_description(scenario, run.seed))

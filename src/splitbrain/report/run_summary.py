@@ -14,12 +14,14 @@ from splitbrain._runtime import shell
 from splitbrain._runtime.text import is_repetition
 from splitbrain.report.client_links import client_links
 from splitbrain.report.explanation import explain
-from splitbrain.report.explanation.brief import first_few
+from splitbrain.report.explanation.brief import WIDTH, first_few
 from splitbrain.report.maelstrom import missing_key_lines
 from splitbrain.report.many_runs import note_lines
 from splitbrain.report.metrics import metric_lines
 from splitbrain.report.number_format import count, format_timestamp
+from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import coloured, table
+from splitbrain.scenarios.changed_settings import describe_changed_settings, own_description
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.checker_inputs import is_bundled
 from splitbrain.scenarios.checks.registry import CHECKS
@@ -37,6 +39,7 @@ if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
     from splitbrain.sim.check.result import Result
 
+_DEMO_PREFIX = "demo-"
 _MAX_COUNTED_CHECKS = 8
 _MAX_RULES = 5
 _MAX_SKIPPED = 3
@@ -123,9 +126,21 @@ def speed(run: RunResult) -> str:
 
 
 def scenario_heading(scenario: Scenario) -> str:
-    """Return a scenario's name, followed by its title if it has one."""
+    """Return a scenario's name, and its title unless changed settings may have made it false."""
+    if changes := describe_changed_settings(scenario.raw):
+        return f"{scenario.name} with {one_line(changes)}"
     has_title = scenario.title not in ("", scenario.name)
     return f"{scenario.name}: {scenario.title}" if has_title else scenario.name
+
+
+def description_lines(run: RunResult) -> Iterator[str]:
+    """Yield the description of a bundled scenario that ran as it is. A demo needs none."""
+    is_demo = run.scenario.name.startswith(_DEMO_PREFIX)
+    if run.on == "simulator" and not is_demo:
+        text = " ".join(own_description(run.scenario, run.seed).split())
+        yield from textwrap.wrap(
+            text, WIDTH, initial_indent="  ", subsequent_indent="  ", break_on_hyphens=False
+        )
 
 
 def without_module(check: str) -> str:
@@ -147,6 +162,7 @@ def _title(run: RunResult) -> Iterator[str]:
         yield f"nemesis: auto, time scale {scale}, {faults} {noun}"
     if scenario.drawn:
         yield f"drawn: {format_settings(scenario.drawn)}"
+    yield from description_lines(run)
 
 
 def _verdicts(run: RunResult, explanation: Explanation | None, folder: str) -> Iterator[str]:
@@ -233,8 +249,7 @@ def _describe_counts(result: Result) -> str:
         unused.remove(result.rule)
         text += f"; undecided: {result.rule}"
     if unused:
-        listed = ", ".join(unused) if len(unused) <= _MAX_RULES else f"{len(unused)} rules"
-        text += f"; not exercised by this run: {listed}"
+        text += f"; not exercised by this run: {', '.join(unused)}"
     return text
 
 
@@ -333,14 +348,21 @@ def _describe_in_run_time(usage: Usage) -> str:
 
 
 def _rejections(run: RunResult) -> Iterator[str]:
-    """Tabulate rejected administrative operations, such as membership changes."""
+    """Tabulate the administrative operations, such as membership changes, that did not succeed."""
+    tallies = run.refused
+    if not tallies:
+        return
+    numbers = {
+        "rejected": [tally.refused - tally.unknown for tally in tallies],
+        "outcome unknown": [tally.unknown for tally in tallies],
+    }
+    shown = {heading: column for heading, column in numbers.items() if any(column)}
     rows = [
-        [f"{rejection.refused} of {rejection.calls}", rejection.operation, rejection.last]
-        for rejection in run.refused
+        [*(f"{number} of {tally.calls}" for number in own), tally.operation, tally.last]
+        for tally, *own in zip(tallies, *shown.values(), strict=True)
     ]
-    if rows:
-        yield ""
-        yield from table(("rejected", "operation", "last reason"), rows, right=(0,))
+    yield ""
+    yield from table((*shown, "operation", "last reason"), rows, right=tuple(range(len(shown))))
 
 
 def _remarks(result: Mapping[str, Any]) -> Iterator[str]:

@@ -9,18 +9,41 @@ from tests.report.timeline_oracle.sentences import TIME, is_span, nodes, sentenc
 
 @sentence(
     r"(\w+)(?:\([^;]*\))? at ([nc]\d)(?:, first sent to (n\d),)? "
-    r"(is pending|gets no answer|succeeds|fails|has an unknown outcome)"
+    r"(is invoked|is pending|gets no answer|succeeds|fails|has an unknown outcome)"
     r"(?: at (n\d))?(?: after SPAN)?(?:: [^;]*)?"
 )
 def operation(run, line, name, client, server, outcome, other_server, took):
     ending = {"succeeds": "ok", "fails": "fail", "has an unknown outcome": "info"}.get(outcome)
     assert any(
-        (one["node"], one["value"]["$"], one.get("outcome")) == (client, name, ending)
+        (one["node"], one["value"]["$"]) == (client, name)
+        and (outcome == "is invoked" or one.get("outcome") == ending)
         and (not server or any(effect.get("send") == server for effect in one["effects"]))
         and (not server or ending != "ok" or answering_server(run, one) == (other_server or server))
         and (not took or is_span(took, [one["end"] - one["t"]]))
-        for one in within(line, run.replies())
+        for one in (within(line, run.replies()) if ending is None else dated(run, line))
     )
+
+
+def dated(run, line):
+    """Return the operations that a line may tell of. An outcome stands at its own time.
+
+    On a page, it may also replace "is pending", unless a fault began or ended meanwhile.
+    """
+    changes = [
+        event["t"]
+        for kind in ("crash", "recover", "pause", "resume")
+        for event in run.of_kind(kind)
+    ]
+    return [
+        one
+        for one in run.replies()
+        if line.from_us <= (one["t"] if one["end"] == inf else one["end"]) <= line.to_us
+        or (
+            not run.is_over
+            and within(line, [one])
+            and not any(one["t"] < at < one["end"] for at in changes)
+        )
+    ]
 
 
 def answering_server(run, invocation):
@@ -114,7 +137,7 @@ def some_requests_fail(run, line, names, count):
 @sentence(r"(\d+) operations: ([^;]*)")
 def counted_operations(run, line, total, counts):
     words = {"ok": "succeeded", "fail": "failed", "info": "unknown", None: "unanswered"}
-    outcomes = [words[one.get("outcome")] for one in within(line, run.replies())]
+    outcomes = [words[one.get("outcome")] for one in dated(run, line)]
     said = {word: int(count) for count, word in map(str.split, counts.split(", "))}
     assert int(total) == sum(said.values())
     assert all(count <= outcomes.count(word) for word, count in said.items())

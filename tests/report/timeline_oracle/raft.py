@@ -163,3 +163,14 @@ def lag(run, line, names, index, ahead):
     assert all(states[node]["role"] != "down" for node in nodes(names))
     assert int(index) == max(states[node]["commit_index"] for node in nodes(names))
     assert int(ahead) == max(state["commit_index"] for state in states.values())
+
+
+@sentence(r"NODES catch(?:es)? up(?: on (?:\d+ to )?(\d+) missed entr(?:y|ies))?")
+def catch_up(run, line, names, count):
+    advanced = {
+        event["node"]: max(state["commit_index"] for state in after.values())
+        for event, before, after in run.steps()
+        if within(line, [event])
+        and after[event["node"]]["commit_index"] > before[event["node"]]["commit_index"]
+    }
+    assert nodes(names) <= advanced.keys() and int(count or 1) <= max(advanced.values())

@@ -178,3 +178,10 @@ def unasked(run, line, names, voter):
             if (yes["node"], yes["yes"], no["node"], no["yes"]) == (node, True, voter, False)
             if yes["tx"] == no["tx"]
         )
+
+
+@sentence(r"NODES learns? that (T\d+) (committed|aborted)")
+def prompt_learner(run, line, names, name, outcome):
+    ends = [end for _, end in run.doubts(name) if end and end["commit"] == (outcome == "committed")]
+    assert nodes(names) <= who(within(line, ends))
+    assert who(vote for vote, _ in run.doubts(name)) - nodes(names)

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from splitbrain._runtime.text import join_first
 from splitbrain.protocols.contract import declaration_of
 from splitbrain.report.diagnosis.model import Cause
+from splitbrain.report.diagnosis.voters import Voters, voters_in_force
 from splitbrain.report.number_format import format_timestamp
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
 from splitbrain.scenarios.checks.run_facts import facts_of
@@ -47,16 +48,20 @@ def explain_missing_majority(run: RunResult, past: Past, call: OperationRecord) 
         return None
     tenures = facts_of(run).tenures
     servers = _servers(run, tenures)
-    needs_majority = _needs_majority(run, servers)
+    configurations = voters_in_force(run, servers, since_us, until_us)
+    needs_majority = _needs_majority(run, servers, are_voters_known=bool(configurations))
     min_servers = 2 if needs_majority else 3  # a pair is usually a primary and its backup
     if len(servers) < min_servers:
         return None
 
     blocking = {record.index for record in run.fault_records if blocks_messages(record, until_us)}
-    links = _Links(past, servers, since_us, blocking)
+    links = _Links(past, servers, configurations, since_us, blocking)
     leader = _only_leader(tenures, since_us, until_us)
+    changes_members = any(
+        is_administrative(other) and hasattr(other.call, "changes") for other in run.history
+    )
     obstacle = (
-        _find_no_majority(links)
+        _find_no_majority(links, changes_members)
         or _find_deaf_leader(links, leader)
         or _find_waiting_disks(past, links, leader, call)
     )
@@ -101,16 +106,15 @@ def _only_leader(tenures: Sequence[Leadership], since_us: int, until_us: int) ->
     return only.node if only.from_us <= since_us and only.to_us >= until_us else None
 
 
-def _needs_majority(run: RunResult, servers: Sequence[str]) -> bool:
-    """Return whether the servers run Raft, whose quorums are majorities, and all of them vote.
+def _needs_majority(run: RunResult, servers: Sequence[str], *, are_voters_known: bool) -> bool:
+    """Return whether the servers run Raft, whose quorums are majorities, and who votes is known.
 
     No trace shows the size of a quorum, and terms or ballots do not imply it: Flexible Paxos may
     commit with two of five servers.
     """
     processes = [run.cluster.nodes[node].process for node in servers if node in run.cluster.nodes]
     has_non_voters = len(processes) < len(servers) or any(map(_lists_members, processes))
-    changes_members = any(map(is_administrative, run.history))
-    return all(map(_has_raft_fields, processes)) and not (has_non_voters or changes_members)
+    return all(map(_has_raft_fields, processes)) and (are_voters_known or not has_non_voters)
 
 
 def _lists_members(process: object) -> bool:
@@ -126,7 +130,8 @@ def _has_raft_fields(process: object) -> bool:
 class _Links:
     """Which servers could reach each other, from ``since_us`` to the end of ``past``.
 
-    ``blocking`` has the indexes of the faults whose drops show that a link is broken.
+    ``blocking`` has the indexes of the faults whose drops show that a link is broken. Without
+    ``configurations``, all servers vote.
 
     Attributes:
         outages: The servers that were down or paused all that time.
@@ -134,9 +139,15 @@ class _Links:
     """
 
     def __init__(
-        self, past: Past, servers: Sequence[str], since_us: int, blocking: Collection[int]
+        self,
+        past: Past,
+        servers: Sequence[str],
+        configurations: Sequence[Voters],
+        since_us: int,
+        blocking: Collection[int],
     ) -> None:
-        self.servers = servers
+        self._servers = servers
+        self._configurations = configurations or [Voters(tuple(servers))]
         self.outages: dict[str, Finding] = {}
         for node in servers:
             outage = past.outage(node)
@@ -155,7 +166,15 @@ class _Links:
         self._broken = dropped - delivered
 
     def is_majority(self, nodes: Sequence[str]) -> bool:
-        return 2 * len(nodes) > len(self.servers)
+        """Return whether some nodes are a quorum of any configuration that is in force."""
+        return any(voters.has_majority_in(nodes) for voters in self._configurations)
+
+    def describe_voters(self, *, may_have_changed: bool) -> str:
+        first, *others = self._configurations
+        do_all_vote = not (others or first.outgoing) and {*first.incoming} == {*self._servers}
+        if do_all_vote and not may_have_changed:
+            return f"the {len(self._servers)} servers"
+        return f"the voters in force ({' or '.join(map(str, self._configurations))})"
 
     def connected_to(self, node: str, *, is_inbound: bool) -> list[str]:
         """Return a node, and the servers that can reach it or else those that it can reach."""
@@ -185,12 +204,13 @@ class _Links:
     def describe_outages(self) -> Iterator[str]:
         by_reason: dict[str, list[str]] = defaultdict(list)
         for node, outage in self.outages.items():
-            by_reason[outage.reason].append(node)
+            if any(node in one.incoming or node in one.outgoing for one in self._configurations):
+                by_reason[outage.reason].append(node)
         for reason, nodes in by_reason.items():
             yield f"{format_nodes(nodes)} {'was' if len(nodes) == 1 else 'were'} {reason}"
 
 
-def _find_no_majority(links: _Links) -> _Obstacle | None:
+def _find_no_majority(links: _Links, changes_members: bool) -> _Obstacle | None:
     groups = [*links.groups()]
     if any(map(links.is_majority, groups)):
         return None
@@ -200,7 +220,8 @@ def _find_no_majority(links: _Links) -> _Obstacle | None:
         if len(groups) > _MAX_LISTED:
             sides.append("…")
         facts.append(f"dropped messages separated {' | '.join(sides)}")
-    what = f"no majority of the {len(links.servers)} servers was up and connected"
+    voters = links.describe_voters(may_have_changed=changes_members)
+    what = f"no majority of {voters} was up and connected"
     return _Obstacle("disconnected", f"{what}: {'; '.join(facts)}")
 
 

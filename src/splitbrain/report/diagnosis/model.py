@@ -30,7 +30,8 @@ class Cause(Struct, frozen=True, omit_defaults=True):
             message between two nodes, the effect of a fault without which the seed fails too, and
             the silence of a server that has since written to a third node, and so may be waiting
             too. Another is a missing majority, because Flexible Paxos may work without one; it is
-            a cause only if the servers have ``voted_for`` and ``commit_index``, and all vote.
+            a cause only if the servers have ``voted_for`` and ``commit_index``, and either all
+            vote or their field ``configuration`` names the voters.
     """
 
     kind: str

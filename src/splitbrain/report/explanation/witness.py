@@ -214,7 +214,9 @@ def _describe_wrong_result(
     call = f"{op.client}'s {_transaction_of(op, names) or op.request}"
     if not op.note:
         return f"{violation.message} ({call} → {op.result})"
-    if op.outcome == "ok":
+    is_late = op.end_us is not None and op.end_us > violation.counterexample.time_us
+    has_missed_deadline = is_late and violation.obligation and violation.obligation.liveness
+    if op.outcome == "ok" and not has_missed_deadline:
         return f"{call} returned {op.result}; {op.note}"
     return f"{call} {op.note}"
 

@@ -4,13 +4,14 @@ Facts are read from the documented observations and fields, and from the event t
 never from a protocol's name. A line that needs the trace is left out of an untraced run. Faults and
 repairs divide the run into periods, and the similar facts of one period share a line.
 
-A timeline has at most 12 lines, and ends at the first violation. If more happens than fits, similar
-events are counted instead of listed, and repeated or neighbouring faults share a line. What is
-notable depends on the protocol's time scale, never on the run's duration: a node in doubt for more
-than three round trips, and an outage of more than ten times the usual latency. Operations are
-listed only if there are at most eight. Undocumented observations appear with their class names and
-scalar fields. Detection times, and the number and lengths of mistakes, are left to the metric
-``qos``, if the scenario has it. Pre-votes, and a partition that blocked nothing, get no line.
+A timeline has at most 12 entries, and ends at the first violation. If more happens than fits,
+similar events are counted instead of listed, and repeated or neighbouring faults share a line. What
+is notable depends on the protocol's time scale, never on the run's duration: a node in doubt for
+more than three round trips, and an outage of more than ten times the usual latency. Operations are
+listed only if there are at most eight, or twelve scripted ones. Undocumented observations appear
+with their class names and simple fields. Detection times, and the number and lengths of mistakes,
+are left to the metric ``qos``, if the scenario has it. Pre-votes, and a partition that blocked
+nothing, get no line.
 """
 
 from __future__ import annotations
@@ -23,7 +24,15 @@ from itertools import chain, pairwise
 from typing import TYPE_CHECKING, Any
 
 from splitbrain._version import __version__
-from splitbrain.report.run_timeline import leaders, logs, operations, outages, progress, suspicions
+from splitbrain.report.run_timeline import (
+    leaders,
+    logs,
+    membership,
+    operations,
+    outages,
+    progress,
+    suspicions,
+)
 from splitbrain.report.run_timeline.facts import Fact, group_by, nodes_of
 from splitbrain.report.run_timeline.faults import (
     RoleAt,
@@ -32,10 +41,12 @@ from splitbrain.report.run_timeline.faults import (
     fold_repair,
     word_faults,
 )
+from splitbrain.report.run_timeline.losses import loss_facts
 from splitbrain.report.run_timeline.model import MAX_LINES, Entry, Timeline
 from splitbrain.report.run_timeline.observations import observation_facts
 from splitbrain.report.run_timeline.record import RunRecord, read_part, record_run
 from splitbrain.report.run_timeline.repetitions import fold_repetitions
+from splitbrain.report.run_timeline.replicas import convergence_facts
 from splitbrain.report.run_timeline.stalls import stall_facts
 from splitbrain.report.run_timeline.transactions import Transactions
 from splitbrain.scenarios.checks.check_names import CheckName
@@ -50,6 +61,8 @@ if TYPE_CHECKING:
 # The order of the kinds of fact that happen at the same time. These two also begin a new period.
 _RANKS = {"repair": 0, "fault": 1}
 _OTHER_RANK = 2
+# The minor facts of these kinds, such as a transaction's start, matter less than others' details.
+_DROPPED_FIRST = ("transaction", "observation", "loss")
 
 
 def timeline(run: RunResult, max_lines: int = MAX_LINES) -> Timeline:
@@ -151,12 +164,16 @@ def read_facts(
     groups = leaders.tenures_by_group(record)
     transactions = Transactions(record)
     role_at = _find_roles(record, groups, transactions)
-    faults = [*fault_facts(record, stops, role_at, is_detailed)]
+    faults = [
+        *fault_facts(record, stops, role_at, is_detailed),
+        *membership.request_facts(record, role_at),
+    ]
     fault_starts = sorted(fact.at_us for fact in faults if fact.kind == "fault")
     period_starts = sorted(fact.at_us for fact in faults if fact.kind in _RANKS)
     spread = [*progress.spread_facts(record), *progress.extinction_facts(record)]
-    # A report prints the table of this metric below the timeline. A page that plays a run does not.
-    has_qos_table = not is_detailed and "qos" in (record.scenario.get("metrics") or ())
+    # A report prints the metrics below the timeline. A page that plays a run does not.
+    metrics = () if is_detailed else record.scenario.get("metrics") or ()
+    has_qos_table = "qos" in metrics
     suspected = [*suspicions.suspicion_facts(record, stops, counts_mistakes=not has_qos_table)]
     has_begun_transaction = bool(transactions.found)
     has_transactions = has_begun_transaction or record.facts.has_pending_transaction
@@ -170,19 +187,30 @@ def read_facts(
         *suspected,
         *spread,
         *transactions.facts(until_us, is_detailed),
-        *operations.operation_facts(record, period_starts, are_operations_covered, is_detailed),
-        *operations.membership_facts(record),
-        *observation_facts(record.honest, has_transactions),
+        *operations.operation_facts(
+            record,
+            period_starts,
+            until_us,
+            are_covered=are_operations_covered,
+            is_detailed=is_detailed,
+        ),
+        *membership.membership_facts(record),
+        *observation_facts(record.honest, has_transactions, metrics),
     ]
+    if not is_detailed:  # a page draws the messages
+        facts += loss_facts(record)
     has_line_per_outcome = 0 < len(transactions.found) < MAX_LINES
     if not has_line_per_outcome:
         facts += outages.outage_facts(record, fault_starts, has_begun_transaction, is_detailed)
     if is_over:
         facts += logs.lag_facts(record, stops)
+        facts += convergence_facts(record)
     # Totals up to a violation would contradict the metric ``qos``, which covers the whole run.
     if is_over and is_complete and not has_qos_table:
         facts += suspicions.detector_facts(record, suspected)
     shown = [fact for fact in facts if fact.at_us <= until_us]
+    for fact in shown:
+        fact.is_cut_short = is_over and record.untraced.is_cut_short
     return sorted(shown, key=partial(_order, _crashes_within_steps(record)))
 
 
@@ -254,8 +282,8 @@ def _order(crashes_within_steps: Container[tuple[int, str]], fact: Fact) -> tupl
 def summarize(facts: list[Fact], max_lines: int) -> list[list[Fact]]:
     """Group facts into lines, giving up the least useful detail until they fit."""
     layout = _Layout(facts, max_lines)
-    if layout.is_too_long():  # an outcome's reason matters more than a transaction's start
-        layout.drop(lambda fact: fact.kind == "transaction" and fact.is_minor)
+    if layout.is_too_long():
+        layout.drop(lambda fact: fact.kind in _DROPPED_FIRST and fact.is_minor)
     if layout.merge_longest_topics():
         return layout.lines()
     layout.merges_all_topics = True

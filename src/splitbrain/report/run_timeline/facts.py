@@ -33,6 +33,7 @@ class Fact:
         ending: Words that follow ``text`` once the fact has ended.
         is_period: Whether ``describe`` says how long it lasted.
         is_ongoing: Whether its end is not known yet, on a page that shows an earlier time.
+        is_cut_short: Whether the run stopped before its planned end.
         last_us: When it last happened, if it stands for the repetitions of a fault.
         causes: Why it happened, if it is a refusal.
     """
@@ -50,6 +51,7 @@ class Fact:
     ending: str = ""
     is_period: bool = False
     is_ongoing: bool = False
+    is_cut_short: bool = False
     last_us: int = 0
     causes: tuple[Cause, ...] = ()
 
@@ -102,7 +104,8 @@ def format_range(lengths_us: Sequence[int], typical: Callable[[Sequence[int]], f
 def format_lengths(facts: Sequence[Fact]) -> str:
     """Say how long some periods lasted, as a suffix, without hiding those that never ended."""
     ended = [fact.until_us - fact.at_us for fact in facts if fact.until_us is not None]
+    end = "the run is cut short" if facts[0].is_cut_short else "the end"
     if not ended:
-        return "" if facts[0].is_ongoing else " until the end"
+        return "" if facts[0].is_ongoing else f" until {end}"
     text = f" for {format_range(ended)}"
-    return text if len(ended) == len(facts) else f"{text}, or until the end"
+    return text if len(ended) == len(facts) else f"{text}, or until {end}"

@@ -28,6 +28,7 @@ from splitbrain.sim.faults.targets import TRIGGER
 
 if TYPE_CHECKING:
     from splitbrain.report.run_timeline.record import RunRecord
+    from splitbrain.sim.check.node_stops import NodeStop
     from splitbrain.sim.faults.records import FaultRecord
     from splitbrain.sim.faults.usage import Usage
 
@@ -117,15 +118,30 @@ def _outage_verbs(kind: str, nodes: int) -> tuple[str, str]:
 def word_faults(record: RunRecord, role_at: RoleAt) -> dict[int, str]:
     """Return the short words of each fault that began, by its index in the plan."""
     words = {}
+    stops = group_by(record.facts.stops, lambda stop: (stop.node, stop.kind))
+    ends_us = {fault.index: fault.ended_us for fault in record.faults}
     for usage in record.usage:
         name = partial(_name, role_at, at=usage.start_time_us)
         kind = usage.fault.stops
         if kind and usage.targets and not isinstance(usage.fault, f.Restart):
-            stop, _ = _outage_verbs(kind, len(usage.targets))
-            words[usage.index] = f"{name(usage.targets)} {stop}"
+            # A crash inside a step spares a target that takes none.
+            until_us = ends_us.get(usage.index) or record.end_us
+            stopped = [
+                node
+                for node in usage.targets
+                if _begins_within(stops.get((node, kind), ()), usage.start_time_us, until_us)
+            ]
+            nodes = stopped or usage.targets
+            stop, _ = _outage_verbs(kind, len(nodes))
+            words[usage.index] = f"{name(nodes)} {stop}"
         else:
             words[usage.index] = _describe_fault(usage, name)
     return words
+
+
+def _begins_within(stops: Sequence[NodeStop], from_us: int, to_us: int) -> bool:
+    first = bisect_left(stops, from_us, key=lambda stop: stop.from_us)
+    return first < len(stops) and stops[first].from_us <= to_us
 
 
 def fault_facts(
@@ -140,8 +156,7 @@ def fault_facts(
     yield from _stop_facts(record, (stop for stop in stops if stop.status is None), role_at)
     for node, (at_us, command) in record.untraced.commands.items():
         if at_us >= record.untraced.startup_us:
-            text = f"{node} runs `{command}`"
-            yield Fact(at_us, "fault", _describe_faults, (node,), text, key=node, label="command")
+            yield intervention_fact(at_us, (node,), f"{node} runs `{command}`", "command")
     other_faults = []
     for fault in record.faults:
         is_drawn_cut = is_detailed and bool(fault.usage.groups or fault.usage.blocked)
@@ -153,6 +168,11 @@ def fault_facts(
             yield _left_down_fact(fault, stops)
     for noun, alike in group_by(other_faults, lambda fact: fact.label).items():
         yield from _with_repairs(alike, noun, record.end_us)
+
+
+def intervention_fact(at_us: int, nodes: tuple[str, ...], text: str, noun: str) -> Fact:
+    """Return the fact of what an operator did, which is shown like a fault."""
+    return Fact(at_us, "fault", _describe_faults, nodes, text, key=text, label=noun)
 
 
 def _exit_facts(exits: Iterable[Stop]) -> Iterator[Fact]:

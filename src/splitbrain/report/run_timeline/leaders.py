@@ -32,6 +32,8 @@ if TYPE_CHECKING:
 
 _RULES = {"stale-term": "stale term", "already-voted": "already voted", "log-behind": "log behind"}
 _CHECK_QUORUM_TIMER = "QuorumDue"
+WITHOUT_TERMS = frozenset(("bully", "chang-roberts", "omega"))
+"""Protocols whose observed ``term`` is only a local counter, which two leaders may share."""
 
 
 def _leader_events(roles: Sequence[RoleChange]) -> Iterator[LeaderEvent]:
@@ -96,9 +98,10 @@ def tenure_facts(record: RunRecord) -> Iterator[Fact]:
     for at, node in sorted([*record.facts.undone_step_downs, *record.states.undone_step_downs]):
         undone.setdefault(node, []).append(at)
     shows_step_downs = _shows_step_downs(record)
+    has_terms = WITHOUT_TERMS.isdisjoint(record.protocols)
     for tenures in tenures_by_group(record):
         yield from leader_facts(
-            tenures,
+            tenures if has_terms else [tenure._replace(term=0) for tenure in tenures],
             record.states.roles,
             undone_step_downs=undone,
             shows_step_downs=shows_step_downs,

@@ -20,7 +20,7 @@ from splitbrain.report.run_timeline.facts import (
     with_verb,
 )
 from splitbrain.report.run_timeline.faults import Stop
-from splitbrain.report.run_timeline.operations import find_configurations
+from splitbrain.report.run_timeline.membership import find_configurations
 from splitbrain.report.run_timeline.states import CANDIDATES, Overwrite
 
 if TYPE_CHECKING:
@@ -185,5 +185,10 @@ def _compaction_facts(record: RunRecord, node: str, live: Sequence[str]) -> Iter
 def _describe_lag(facts: Sequence[Fact]) -> str:
     index, highest = max(fact.data for fact in facts)
     limit = "at most " if len({fact.data for fact in facts}) > 1 else ""
-    who = with_verb(nodes_of(facts), "is up, but ends", "are up, but end")
+    verbs = (
+        ("is up, but", "are up, but")
+        if facts[0].is_cut_short
+        else ("is up, but ends", "are up, but end")
+    )
+    who = with_verb(nodes_of(facts), *verbs)
     return f"{who} far behind, with {limit}{index:,} of {highest:,} entries committed"

@@ -5,19 +5,20 @@ All text in it may come from users' code, so a renderer must escape it for its m
 
 from __future__ import annotations
 
+import textwrap
 from collections.abc import Iterator
 from typing import Any
 
 import msgspec
 from msgspec import Struct
 
-from splitbrain._runtime.text import truncate
 from splitbrain.report.diagnosis.model import Cause
 from splitbrain.report.explanation.brief import WIDTH
 from splitbrain.report.sanitize import one_line
 from splitbrain.sim.cluster.recorder import encode_json
 
 MAX_LINES = 12
+_MAX_ROWS = 3  # to which one entry may wrap
 MARKS = {"fault": "!", "repair": "+", "violation": "x"}
 
 
@@ -29,7 +30,8 @@ class Entry(Struct, frozen=True, omit_defaults=True):
         to_us: The time of the last one.
         kind: ``fault``, ``repair``, ``violation``, ``leader``, ``election``, ``stall``,
             ``overwrite``, ``lag``, ``suspicion``, ``detector``, ``spread``, ``transaction``,
-            ``doubt``, ``operation``, ``membership``, ``outage``, ``exit`` or ``observation``.
+            ``doubt``, ``operation``, ``membership``, ``outage``, ``convergence``, ``loss``,
+            ``exit`` or ``observation``.
         text: What happened, in words.
         nodes: The nodes at which it happened.
         causes: For refused votes, the rule or the lock behind each of the first few.
@@ -56,7 +58,7 @@ class Timeline(Struct, frozen=True):
         ]
 
     def lines(self) -> Iterator[str]:
-        """Yield one line for each entry: ``!`` marks a fault, ``+`` its end, ``x`` a violation."""
+        """Yield the entries, wrapped: ``!`` marks a fault, ``+`` its end, ``x`` a violation."""
         reaches_ten_seconds = self.entries and self.entries[-1].from_us >= 10**7
         digits = 1 if reaches_ten_seconds else 3
         # A range such as "1.2–3.4", or a single time if both ends look the same.
@@ -66,8 +68,16 @@ class Timeline(Struct, frozen=True):
         ]
         width = max(map(len, times), default=0)
         for time, entry in zip(times, self.entries, strict=True):
-            line = f"  {time:>{width}}s {MARKS.get(entry.kind, ' ')} {one_line(entry.text)}"
-            yield truncate(line, WIDTH)
+            start = f"  {time:>{width}}s {MARKS.get(entry.kind, ' ')} "
+            yield from textwrap.wrap(
+                one_line(entry.text),
+                WIDTH,
+                initial_indent=start,
+                subsequent_indent=" " * (len(start) + 2),
+                break_on_hyphens=False,
+                max_lines=_MAX_ROWS,
+                placeholder=" …",
+            )
 
     def __str__(self) -> str:
         return "\n".join(self.lines())

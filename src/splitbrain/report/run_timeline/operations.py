@@ -1,35 +1,36 @@
-"""Scripted operations and membership changes."""
+"""Scripted operations and their outcomes, as facts."""
 
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
 from collections import Counter
-from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING, Any, NamedTuple
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING, NamedTuple
 
-from splitbrain.protocols.contract import field_of
 from splitbrain.report.number_format import duration
 from splitbrain.report.run_timeline.facts import (
-    TEXT_WIDTH,
     Fact,
     first_fitting,
-    format_nodes,
     group_by,
+    joined,
 )
-from splitbrain.report.run_timeline.values import as_data, format_data
+from splitbrain.report.run_timeline.values import as_data, format_data, format_result, shorten
 from splitbrain.sim.check.availability import (
     OUTAGE_LATENCY_FACTOR,
 )
-from splitbrain.sim.check.observation_kinds import documented_kind
 from splitbrain.sim.cluster import OperationRecord
 from splitbrain.sim.history.from_simulation import traced_call_to_op_key_value
 
 if TYPE_CHECKING:
     from splitbrain.report.run_timeline.record import RunRecord
 
-_ADMINISTRATIVE = ("ChangeMembership", "TakeSnapshot", "TransferLeadership")
+MEMBERSHIP_CHANGE = "ChangeMembership"
+_READS = ("get", "read")
+_ADMINISTRATIVE = (MEMBERSHIP_CHANGE, "TakeSnapshot", "TransferLeadership")
 MAX_DETAILED_OPERATIONS = 100
 _MAX_OPERATIONS = 8
+_MAX_SCRIPTED = 12
 # For each kind of outcome, the label under which it is counted, and the verb for one operation.
 _OUTCOMES = {
     "ok": ("succeeded", "succeeds"),
@@ -51,36 +52,77 @@ def is_administrative(operation: OperationRecord) -> bool:
 
 
 def operation_facts(
-    record: RunRecord, fault_times: Sequence[int], are_covered: bool, is_detailed: bool
+    record: RunRecord,
+    fault_times: Sequence[int],
+    until_us: int,
+    *,
+    are_covered: bool,
+    is_detailed: bool,
 ) -> Iterator[Fact]:
-    """Yield the administrative operations and the others, each with its outcome, if they are few.
+    """Yield the administrative operations and the others, if they are few.
+
+    An outcome stands at the time at which it arrived. Otherwise a write that succeeded just after a
+    partition had healed would seem to have succeeded during it.
 
     Args:
         record: The run.
         fault_times: When faults began and ended, in order.
+        until_us: The end of the timeline. An operation that completes later is pending.
         are_covered: Whether other facts, such as transactions, already describe the others.
         is_detailed: Whether to list more operations, and the server that a client asks first.
     """
-    limit = MAX_DETAILED_OPERATIONS if is_detailed else _MAX_OPERATIONS
     for is_admin, operations in group_by(record.history, is_administrative).items():
+        limit = _MAX_SCRIPTED if _is_scripted(record) and not is_admin else _MAX_OPERATIONS
+        if is_detailed:
+            limit = MAX_DETAILED_OPERATIONS
         if len(operations) > limit or (are_covered and not is_admin):
             continue
         servers = _find_servers(record) if is_detailed else _Servers({}, {})
         fastest_us = min(_success_latency_us(operation, record.end_us) for operation in operations)
         for operation in operations:
             label, outcome = _describe_outcome(operation, servers, fastest_us, fault_times)
-            yield Fact(
+            completed_us = operation.completed_us
+            fact = Fact(
                 operation.invoked_us,
                 "operation",
                 _describe_operations,
                 (operation.node,),
-                f"{_describe_subject(operation, servers, outcome)} ",
+                f"{_describe_subject(operation, servers)} ",
                 key=operation.id,
-                until_us=operation.completed_us,
+                until_us=completed_us,
                 label=label,
                 is_minor=label == "succeeded" and not is_admin,
                 ending=outcome,
             )
+            if completed_us is not None and completed_us > until_us:
+                yield replace(fact, is_ongoing=True, is_minor=False)
+            elif completed_us is None or (is_detailed and not _spans_fault(operation, fault_times)):
+                yield fact  # a page shows it as pending, and then rewords the line
+            else:
+                if is_detailed:
+                    yield Fact(
+                        fact.at_us,
+                        "operation",
+                        joined,
+                        fact.nodes,
+                        fact.text + "is invoked",
+                        key=operation.id,
+                    )
+                yield replace(fact, at_us=completed_us)
+
+
+def _is_scripted(record: RunRecord) -> bool:
+    """Return whether the scenario lists each operation, so that none is generated load."""
+    traffic = record.scenario.get("traffic")
+    has_load = traffic is not None and not (isinstance(traffic, Mapping) and traffic.get("calls"))
+    workload = record.scenario.get("workload") or ()
+    return not (has_load or any("every" in entry for entry in workload))
+
+
+def _spans_fault(operation: OperationRecord, fault_times: Sequence[int]) -> bool:
+    """Return whether a fault began or ended while an operation was pending."""
+    faults_at_start = bisect_right(fault_times, operation.invoked_us)
+    return bisect_left(fault_times, operation.completed_us or 0) > faults_at_start
 
 
 def _success_latency_us(operation: OperationRecord, default_us: int) -> int:
@@ -102,24 +144,20 @@ def _describe_outcome(
         text += f" at {answering}"
     took_us = operation.completed_us - operation.invoked_us
     is_slow = took_us > OUTAGE_LATENCY_FACTOR * fastest_us
-    faults_at_start = bisect_right(fault_times, operation.invoked_us)
-    faults_at_end = bisect_left(fault_times, operation.completed_us)
-    spans_fault = faults_at_end > faults_at_start
+    spans_fault = _spans_fault(operation, fault_times)
     if took_us and (is_slow or is_redirected or spans_fault or label != "succeeded"):
         text += f" after {duration(took_us)}"
-    value = as_data(operation.outcome.value)
-    if type(value) in (int, str):
-        text += f": {value}"
+    if result := format_result(operation.outcome.value):
+        text += f": {result}"
+    elif label == "succeeded" and format_call(operation.call)[0].lower() in _READS:
+        text += ": no value"
     return label, text
 
 
-def _describe_subject(operation: OperationRecord, servers: _Servers, outcome: str) -> str:
-    """Name an operation, with its arguments if they fit on a line with the ``outcome``."""
-    name, call = format_call(operation.call)
-    subject = f"{call} at {operation.node}"
-    if len(f"{subject} {outcome}") > TEXT_WIDTH:
-        subject = f"{name} at {operation.node}"
-    if operation.id in servers.asked_first:  # only on a page, where a line can wrap
+def _describe_subject(operation: OperationRecord, servers: _Servers) -> str:
+    _, call = format_call(operation.call)
+    subject = f"{shorten(call)} at {operation.node}"
+    if operation.id in servers.asked_first:
         subject += f", first sent to {servers.asked_first[operation.id]},"
     return subject
 
@@ -145,6 +183,8 @@ def format_call(call: object) -> tuple[str, str]:
     data = as_data(call)
     if not (isinstance(data, dict) and "$" in data):
         return name, name
+    if name == MEMBERSHIP_CHANGE and "changes" in data:  # its other fields say only how
+        return name, f"{name}({format_data(data['changes'])})"
     op, *arguments = traced_call_to_op_key_value(data)
     if op == name.lower():  # the class itself names the operation
         return name, format_data(data)
@@ -161,27 +201,3 @@ def _describe_operations(facts: Sequence[Fact]) -> str:
         fact.text + ("is pending" if fact.is_ongoing else fact.ending) for fact in facts
     )
     return listed if len(facts) == 1 else first_fitting(listed, total)
-
-
-def find_configurations(record: RunRecord) -> list[tuple[int, str, Any]]:
-    """Return when and where each configuration was first committed, and the configuration."""
-    first: dict[object, tuple[int, str, Any]] = {}
-    for at, node, seen, _ in record.honest:
-        if documented_kind(seen, ["ConfigurationChanged"]):
-            first.setdefault(field_of(seen, "index"), (at, node, field_of(seen, "configuration")))
-    return [*first.values()]
-
-
-def membership_facts(record: RunRecord) -> Iterator[Fact]:
-    """Yield each configuration that is not joint, when the first node commits it."""
-    for number, (at, node, configuration) in enumerate(find_configurations(record)):
-        if not field_of(configuration, "voters_outgoing"):
-            text = f"the voters become {format_nodes(field_of(configuration, 'voters', ()))}"
-            if learners := format_nodes(field_of(configuration, "learners", ())):
-                text += f", and the learners {learners}"
-            yield Fact(at, "membership", _describe_memberships, (node,), text=text, key=number)
-
-
-def _describe_memberships(facts: Sequence[Fact]) -> str:
-    last = facts[-1].text
-    return f"{len(facts)} membership changes; {last}" if len(facts) > 1 else last

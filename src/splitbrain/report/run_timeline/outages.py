@@ -209,6 +209,7 @@ class _Outages:
             named = tuple(clients) if len(clients) <= max_named else ()
             fact = Fact(gap.from_us, "outage", _describe_total, named, "request", is_period=True)
             fact.until_us = gap.to_us if gap.to_us <= last_ok_us else None
+            fact.key = fact.until_us is None  # one that never ends deserves its own line
             is_idle = 2 * idle_us[gap] > gap.length_us
             yield self._after_fault(fact, gap, _Extent(gap.from_us, is_mostly_idle=is_idle))
 

@@ -34,6 +34,7 @@ from splitbrain.sim.check.run_facts import RunFacts
 from splitbrain.sim.check.stream import NODE_EVENTS, NodeEvent
 from splitbrain.sim.check.watched_logs import LogRecord, find_early_removals
 from splitbrain.sim.cluster import OperationRecord
+from splitbrain.sim.cluster.outbox import DiskWaits
 from splitbrain.sim.cluster.twins import SUFFIX
 from splitbrain.sim.faults.faults import Disk
 from splitbrain.sim.faults.recorded import RecordedUsages
@@ -85,6 +86,8 @@ class Untraced(msgspec.Struct, omit_defaults=True):
         early_removals: The removals from watched logs that may have preceded a change of the
             node's term, as (time of the reading in µs, node, lowest possible term).
         stalls: The slow fsyncs during which a node kept sending messages with ``depends_on``.
+        is_cut_short: Whether the run stopped before its planned end, as at an exception.
+        commit_points: When each commit that waited for an fsync became durable, as (step, µs).
         sharded_field: The field of a sharded store, if a check found that its replicas agree.
     """
 
@@ -99,6 +102,8 @@ class Untraced(msgspec.Struct, omit_defaults=True):
     failed_writes: list[int] = []
     early_removals: list[tuple[int, str, int]] = []
     stalls: list[WriteStall] = []
+    is_cut_short: bool = False
+    commit_points: list[tuple[int, int]] = []
     sharded_field: str = ""
 
 
@@ -184,6 +189,12 @@ class RunRecord:
         if self.counts_lost_writes and any(stop.kind == "crash" for stop in self.facts.stops):
             undone = undone | self.cached(_find_steps_of_lost_writes)
         return undone
+
+    @property
+    def protocols(self) -> list[str]:
+        """The name of each group's protocol."""
+        names = [name for name, _ in self.untraced.groups]
+        return names or [str(self.scenario.get("protocol", ":"))]
 
     @cached_property
     def group_of(self) -> dict[str, int]:
@@ -308,6 +319,7 @@ def _collect_untraced(run: RunResult) -> Untraced:
     planned_us = run.startup_us + run.scenario.duration_us
     if run.end_us > planned_us:
         untraced.extended_us = planned_us
+    untraced.is_cut_short = is_cut_short(run)
     if len(kinds) > 1:
         untraced.groups = [(kind.protocol.name, tuple(kind.nodes)) for kind in kinds]
     if cluster.startup.is_complete:
@@ -326,6 +338,7 @@ def _collect_untraced(run: RunResult) -> Untraced:
     if with_disk:
         unstored = (run.observations[number] for number in run.unstored)
         untraced.lost_steps = sorted({event for _, _, _, event in unstored})
+        untraced.commit_points = [*_commit_points(run)]
     stopped = {node for _, node, kind in cluster.lifecycle if kind in NODE_EVENTS}
     may_delay = with_disk | stopped
     if doubtful := [operation for operation in run.history if operation.node in may_delay]:
@@ -334,6 +347,23 @@ def _collect_untraced(run: RunResult) -> Untraced:
             if traced_times.get(operation.id) != (operation.invoked_us, operation.completed_us):
                 untraced.operations.append(_operation_row(operation))
     return untraced
+
+
+def is_cut_short(run: RunResult) -> bool:
+    """Return whether a simulation stopped before its planned end."""
+    return run.on == "simulator" and run.end_us < run.startup_us + run.scenario.duration_us
+
+
+def _commit_points(run: RunResult) -> Iterator[tuple[int, int]]:
+    waits = run.cluster.get_or_create_shared_state(DiskWaits).by_step
+    # A paused node's wait ends when it resumes, although its fsync has completed before.
+    resumes = {(at_us, node) for at_us, node, kind in run.cluster.lifecycle if kind == "resume"}
+    for transaction in facts_of(run).transactions.values() if waits else ():
+        if transaction.outcome:
+            _, node, _, step = transaction.decided[0]
+            durable_us = waits[step].ended_us if step in waits else None
+            if durable_us is not None and (durable_us, node) not in resumes:
+                yield step, durable_us
 
 
 def _traced_operation_times(lines: Iterable[bytes]) -> dict[int, tuple[int, int | None]]:
@@ -391,8 +421,7 @@ def record_trace(
         lines=lambda: lines,
         initial_states=lambda: initial_states or {},
     )
-    protocols = [name for name, _ in untraced.groups] or [str(scenario.get("protocol", ":"))]
-    record.is_bundled = not any(":" in name for name in protocols)  # else `module:Class`
+    record.is_bundled = not any(":" in name for name in record.protocols)  # else `module:Class`
     twinned = _twinned_nodes(plan)
     record.counts_lost_writes = all(fault.get("fault") != _LYING for fault in plan)
     stream = _read_events(record, header, result)

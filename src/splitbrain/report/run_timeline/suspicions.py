@@ -35,6 +35,8 @@ if TYPE_CHECKING:
 # In the fact of a suspicion, `nodes` has the monitor, `text` the peer, and `label` the detector if
 # several are compared. `describe` tells the kinds of suspicion apart.
 
+_MAX_NAMED_PAIRS = 3
+
 
 class _Mistake(NamedTuple):
     """The compared detectors, those that never err, and which of the two nodes were slowed down."""
@@ -71,7 +73,27 @@ def suspicion_facts(
         if documented_kind(seen, ["Forgot"]):
             fact = Fact(at, "suspicion", _describe_forgetting, (node,), seen.peer, is_minor=True)
             placed.append((position, fact))
-    return (fact for _, fact in sorted(placed, key=itemgetter(0)))
+    absences = _find_absences(record)
+    return (
+        fact
+        for _, fact in sorted(placed, key=itemgetter(0))
+        if not stop_at(absences.get(fact.nodes[0], ()), fact.at_us)
+    )
+
+
+def _find_absences(record: RunRecord) -> dict[str, list[Stop]]:
+    """Return when nodes were running, but had left their group, so that nobody heeds them."""
+    absences: dict[str, list[Stop]] = {}
+    for operation in record.history:
+        name = type(operation.call).__name__
+        if name in ("Leave", "Join") and operation.outcome and operation.outcome.kind == "ok":
+            own = absences.setdefault(operation.node, [])
+            is_absent = bool(own) and own[-1].until_us is None
+            if name == "Leave" and not is_absent:
+                own.append(Stop(operation.node, "leave", operation.invoked_us))
+            elif name == "Join" and is_absent:
+                own[-1].until_us = operation.invoked_us
+    return absences if record.is_bundled else {}  # a user's `Leave` may mean anything
 
 
 class _SuspicionReader:
@@ -286,7 +308,13 @@ def _describe_apart(facts: Sequence[Fact]) -> str:
     # How long each detector takes is the point of a comparison, and matters more than the nodes.
     delays = sorted((max(fact.data for fact in own), name) for name, own in by_detector.items())
     clauses = ", ".join(f"{format_range([us])} ({name})" for us, name in delays)
-    return first_fitting(f"the partition is noticed within {clauses}", text)
+    noticed = f"the partition is noticed within {clauses}"
+    pairs = {frozenset((fact.nodes, fact.text) for fact in own) for own in by_detector.values()}
+    if len(pairs) == 1 and len(pairs.pop()) <= _MAX_NAMED_PAIRS:
+        return first_fitting(
+            f"{_who(facts, 'suspects', 'suspect')} within {clauses}", noticed, text
+        )
+    return first_fitting(noticed, text)
 
 
 def _describe_after_partition(facts: Sequence[Fact]) -> str:

@@ -6,6 +6,7 @@ from bisect import bisect_left
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
+from functools import cached_property
 from statistics import median
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -73,6 +74,7 @@ class Transactions:
             tx: f"transaction {name}" if name.isdecimal() else name
             for tx, name in self._named.by_id.items()
         }
+        self._commit_points = dict(record.untraced.commit_points)
         self._names_by_id = {format_tx_id(tx): name for tx, name in self.names.items()}
 
     def facts(self, until_us: int, is_detailed: bool) -> Iterator[Fact]:
@@ -98,10 +100,13 @@ class Transactions:
             # `watch` names no participants, and may first see a transaction when it is decided.
             if transaction.participants and (is_detailed or is_notable):
                 yield self._begin_fact(tx)
-            yield from self._outcome_facts(transaction, steps, silent.get(tx, ()), locks)
+            yield from self._abort_facts(transaction, steps, silent.get(tx, ()), locks)
+            if transaction.outcome:
+                yield self._commit_fact(transaction, until_us)
         yield from self._doubt_facts(doubts, steps, until_us, is_detailed)
         if are_few and not is_detailed:
             yield from self._unasked_facts(doubts, until_us)
+            yield from self._spared_facts(doubts)
         yield from self._conflict_facts()
 
     def _refusal_facts(self) -> Iterator[Fact]:
@@ -119,7 +124,7 @@ class Transactions:
             )
 
     def _notable_doubts(self, is_detailed: bool) -> list[Doubt]:
-        threshold_us = 0 if is_detailed else _LONG_DOUBT * self._round_trip_us()
+        threshold_us = 0 if is_detailed else self._long_wait_us
         return [
             doubt
             for doubt in self._record.facts.doubts
@@ -175,7 +180,7 @@ class Transactions:
                 # Any other message only prompted a decision of the node's own.
                 is_informed = sender_knew or sender == self.found[tx].coordinator
                 yield Fact(
-                    decision.at_us,
+                    self._effective_us(decision.at_us, decision.event, until_us),
                     "doubt",
                     _describe_resolutions,
                     (start.node,),
@@ -193,6 +198,32 @@ class Transactions:
                     key=tx,
                     until_us=doubt.until_us,
                     is_period=True,
+                )
+
+    def _spared_facts(self, doubts: Sequence[Doubt]) -> Iterator[Fact]:
+        """Yield the participants that learned an outcome promptly, if most others did not."""
+        for tx, long_doubts in group_by(doubts, lambda doubt: doubt.tx).items():
+            transaction = self.found[tx]
+            blocked = {doubt.start.node for doubt in long_doubts}
+            spared = [
+                (start.node, decision)
+                for own_tx, start, decision in self._record.facts.doubts
+                if own_tx == tx and decision and start.node not in blocked
+                if start.node not in (transaction.coordinator, _first_decision(transaction).node)
+            ]
+            if len(spared) > len(blocked):
+                continue
+            for node, decision in spared:
+                outcome = "committed" if decision.act == "commit" else "aborted"
+                text = f"{self.names[tx]} {outcome}"
+                yield Fact(
+                    decision.at_us,
+                    "transaction",
+                    _describe_spared,
+                    (node,),
+                    text,
+                    key=tx,
+                    is_minor=True,
                 )
 
     def _length_us(self, doubt: Doubt) -> int:
@@ -290,7 +321,7 @@ class Transactions:
             for transaction in timed_out
         }
 
-    def _outcome_facts(
+    def _abort_facts(
         self,
         transaction: Transaction,
         steps: Mapping[int, Any],
@@ -306,10 +337,25 @@ class Transactions:
             decider = _first_decision(transaction).node
             reason = self._abort_reason(transaction, steps, silent)
             yield self._outcome_fact(transaction, decided_us, [decider], "abort", reason)
-        if transaction.outcome:
-            decider = _first_decision(transaction).node
-            reason = _commit_reason(transaction, decided_us)
-            yield self._outcome_fact(transaction, decided_us, [decider], "commit", reason)
+
+    def _commit_fact(self, transaction: Transaction, until_us: int) -> Fact:
+        decided_us, decider, _, step = _first_decision(transaction)
+        committed_us = self._effective_us(decided_us, step, until_us)
+        reasons = [_commit_reason(transaction, decided_us)]
+        waited_us = committed_us - decided_us
+        if waited_us and waited_us > self._long_wait_us:
+            reasons.append(f"{decider} has waited {duration(waited_us)} for its disk")
+        reason = ", and ".join(filter(None, reasons))
+        return self._outcome_fact(transaction, committed_us, [decider], "commit", reason)
+
+    def _effective_us(self, decided_us: int, step: int, until_us: int) -> int:
+        """Return a decision's commit point. Until its record is durable, a crash would undo it."""
+        durable_us = self._commit_points.get(step, decided_us)
+        return durable_us if durable_us <= until_us else decided_us
+
+    @cached_property
+    def _long_wait_us(self) -> float:
+        return _LONG_DOUBT * self._round_trip_us()
 
     def _outcome_fact(
         self, transaction: Transaction, at_us: int, nodes: Sequence[str], verb: str, reason: str
@@ -467,6 +513,13 @@ def _format_names(facts: Sequence[Fact]) -> str:
 def _describe_doubts(facts: Sequence[Fact]) -> str:
     who = with_verb(nodes_of(facts), "is", "are")
     return f"{who} in doubt about {_format_names(facts)}{format_lengths(facts)}"
+
+
+def _describe_spared(facts: Sequence[Fact]) -> str:
+    return "; ".join(
+        f"{with_verb(nodes_of(same), 'learns', 'learn')} that {outcome}"
+        for outcome, same in group_by(facts, lambda fact: fact.text).items()
+    )
 
 
 def _describe_unasked(facts: Sequence[Fact]) -> str:

@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 import json
+import textwrap
 from collections.abc import Iterable, Mapping
 from functools import lru_cache
+from itertools import islice
 from operator import attrgetter
 from typing import Any
 
 from splitbrain.protocols.canonical import to_json_data
 from splitbrain.protocols.contract import Declaration
+
+_MAX_VALUE_WIDTH = 60
 
 
 class _Revived:
@@ -84,6 +88,45 @@ def as_data(value: object) -> Any:
 def format_value(value: object) -> str:
     """Format a value briefly: without field names, and without unset fields at the end."""
     return format_data(as_data(value))
+
+
+def format_result(value: object) -> str:
+    """Format an operation's result of any type, shortened if need be; "" for None."""
+    data = as_data(value)
+    if data is None or (data == {} and not isinstance(value, Mapping)):
+        return ""
+    if isinstance(data, list) and data:
+        return shorten(_format_items(data, depth=3))
+    return shorten(data if isinstance(data, str) and data.strip() else _format_in_full(data, 3))
+
+
+def shorten(text: str) -> str:
+    """Drop the last words of a long value. A word is cut only if it is too long by itself."""
+    if len(text) <= _MAX_VALUE_WIDTH:
+        return text
+    lines = textwrap.wrap(text[: 2 * _MAX_VALUE_WIDTH], _MAX_VALUE_WIDTH, break_on_hyphens=False)
+    return " ".join([*lines[:1], "…"])
+
+
+def _format_items(items: Iterable[Any], depth: int) -> str:
+    return ", ".join(_format_in_full(item, depth) for item in islice(items, _MAX_VALUE_WIDTH))
+
+
+def _format_in_full(data: Any, depth: int) -> str:
+    """Format a trace's JSON with its brackets and its keys, unlike `format_data`."""
+    if isinstance(data, str):
+        return data if data.strip() and "," not in data else f"“{data}”"
+    if not isinstance(data, list | dict):
+        return str(data)
+    if not depth:
+        return "…"
+    if isinstance(data, list):
+        return f"[{_format_items(data, depth - 1)}]"
+    if "$" in data:
+        name, *given = data.values()
+        return f"{name}({_format_items(given, depth - 1)})" if given else str(name)
+    pairs = islice(data.items(), _MAX_VALUE_WIDTH)
+    return "{" + ", ".join(f"{k}: {_format_in_full(v, depth - 1)}" for k, v in pairs) + "}"
 
 
 def format_name(value: object) -> str:

@@ -1,0 +1,64 @@
+"""The messages that a brief link fault dropped, as facts.
+
+A fault that drops only a few messages is usually aimed at them, as at the decision of a two-phase
+commit. Its own line gives only the link.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING
+
+from splitbrain._runtime.text import pluralize
+from splitbrain.report.run_timeline.facts import (
+    Fact,
+    first_fitting,
+    format_nodes,
+    group_by,
+    joined,
+)
+from splitbrain.sim.reasons import decode_drop_reason
+from splitbrain.sim.trace.query import value_type_name
+
+if TYPE_CHECKING:
+    from splitbrain.report.run_timeline.record import RunRecord
+
+_MAX_DROPS = 3
+
+
+def loss_facts(record: RunRecord) -> Iterator[Fact]:
+    """Yield each such message, with the nodes that the same step's other copies did reach."""
+    partitions = {cut.index for cut in record.partitions}
+    brief = {
+        fault.index
+        for fault in record.faults
+        if fault.fault.affects == "network" and 0 < fault.effects <= _MAX_DROPS
+    }
+    brief -= partitions
+    if not brief or not record.is_bundled:  # a program's messages are anonymous segments
+        return
+    drops = [
+        event
+        for event in record.events_with(b'"kind":"drop"')
+        if event["kind"] == "drop" and decode_drop_reason(event["reason"]).fault in brief
+    ]
+    by_send = group_by(drops, lambda drop: (drop["cause"], value_type_name(drop.get("value"))))
+    effects = record.events_with(*(b'"cause":%d,' % cause for cause, _ in by_send if cause))
+    arrivals = group_by(
+        (event for event in effects if event["kind"] == "message"),
+        lambda event: (event["cause"], value_type_name(event.get("value"))),
+    )
+    for send, lost in by_send.items():
+        _, name = send
+        receivers = tuple(dict.fromkeys(drop["node"] for drop in lost))
+        text = f"{name or 'a message'} from {lost[0]['src']} to {format_nodes(receivers)} is lost"
+        reached = [event["node"] for event in arrivals.get(send, ())]
+        if reached and {*reached}.isdisjoint(receivers):
+            text += f", but it reaches {format_nodes(reached)}"
+        yield Fact(lost[0]["t"], "loss", _describe_losses, receivers, text, key=send, is_minor=True)
+
+
+def _describe_losses(facts: Sequence[Fact]) -> str:
+    return first_fitting(
+        joined(facts), f"{facts[0].text}; {pluralize(len(facts) - 1, 'more loss', 'more losses')}"
+    )
