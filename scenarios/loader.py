@@ -22,6 +22,7 @@ from typing import Any, cast
 
 from splitbrain._runtime.hash_seed import pin_hash_seed
 from splitbrain._user_warnings import warn_user
+from splitbrain.scenarios.completion.unbounded_checks import is_short
 from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS, core_protocol
 from splitbrain.scenarios.process.registry import PROTOCOLS
@@ -189,7 +190,7 @@ def scenario_of(wanted: ScenarioLike, changes: Mapping[str, Any] | None = None) 
     if not changes:
         return wanted if isinstance(wanted, Scenario) else load(wanted)
     if isinstance(wanted, Scenario):
-        return from_value(with_overrides(wanted.raw, changes), wanted.source)
+        return from_value(with_overrides(wanted.written, changes), wanted.source)
     # An override of a graph's options must apply before the graph's file is replaced by its data.
     rereads_graph = not changes.keys().isdisjoint(GRAPH_OPTIONS)
     raw = read_raw(wanted, inline=not rereads_graph)
@@ -254,7 +255,7 @@ def from_value(raw: object, source: Path | None = None, lines: Positions | None 
     file = str(source) if source is not None else _IN_MEMORY
     try:
         data = _without_shadowed_alias(_as_scenario(raw), source)
-        scenario = read_with_draw(inline_data_files(data, source), source)
+        scenario = _read(data, source)
     except FieldError as error:
         raise ScenarioError(_problems(error.errors, file, lines)) from None
     if scenario.kinds.has_asyncio:
@@ -264,6 +265,16 @@ def from_value(raw: object, source: Path | None = None, lines: Positions | None 
 
         return replace(scenario, draw=AutoNemesis(scenario))
     return scenario
+
+
+def _read(written: dict[str, Any], source: Path | None) -> Scenario:
+    """Build a scenario from the data of a file, completing it if it is short."""
+    data = inline_data_files(written, source)
+    if not is_short(data):
+        return read_with_draw(data, source)
+    from splitbrain.scenarios.completion.short_scenarios import read_short
+
+    return read_short(data, source)
 
 
 def _without_shadowed_alias(raw: dict[str, Any], source: Path | None) -> dict[str, Any]:
@@ -324,7 +335,7 @@ def _document(data: bytes, file: str) -> Document:
 def _raise_errors(document: Document, source: Path | None, file: str) -> None:
     """Raise one ScenarioError that lists both a file's YAML errors and its validation errors."""
     try:
-        read_with_draw(inline_data_files(_as_scenario(document.value), source), source)
+        _read(_as_scenario(document.value), source)
         errors: Sequence[FieldError] = ()
     except FieldError as error:
         errors = error.errors

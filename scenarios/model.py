@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import Any, Final, Literal
+from typing import Any, Final, Literal, NamedTuple
 
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.process.factory import ProcessFactories
@@ -24,7 +24,7 @@ from splitbrain.sim.units import parse_probability
 from splitbrain.sim.validation import thaw_data
 
 AUTO: Final = "auto"
-"""The value of ``nemesis`` that leaves the choice of faults to :mod:`splitbrain.scenarios.auto`."""
+"""The value of ``nemesis`` or ``checks`` that leaves the choice to splitbrain."""
 LOSS_UNTIL: Final = "loss_until"
 """The key that ends the loss of ``link``. A loaded scenario has that loss among its ``faults``."""
 AUTO_NOT_LOADED = (
@@ -56,6 +56,37 @@ class CheckSpec:
     parameters: Mapping[str, Any] = field(default_factory=dict)
 
 
+class Omission(NamedTuple):
+    """A guarantee that ``checks: auto`` left out, and the reason."""
+
+    guarantee: str
+    why: str
+
+
+@dataclass(frozen=True, slots=True)
+class Completion:
+    """What the loader added to a short scenario; see :mod:`splitbrain.scenarios.completion`.
+
+    Attributes:
+        written: The scenario's data before that.
+        completed: Its data afterwards.
+        assumed: The sections that were added or changed.
+        omitted: The protocol's guarantees that are not checked.
+        derived_bounds: The checks that must not hold unless the run reaches their deadline.
+    """
+
+    written: Mapping[str, Any]
+    completed: Mapping[str, Any]
+    assumed: Mapping[str, Any]
+    omitted: tuple[Omission, ...]
+    derived_bounds: tuple[CheckSpec, ...]
+
+    def to_json(self) -> dict[str, Any]:
+        """Return the keys that ``--json`` adds for a short scenario."""
+        not_checked = [omission._asdict() for omission in self.omitted]
+        return {"assumed": dict(self.assumed), "not_checked": not_checked}
+
+
 @dataclass(frozen=True, slots=True)
 class Scenario:
     """A validated experiment: protocol, cluster, network, workload, faults and checks.
@@ -71,7 +102,8 @@ class Scenario:
         nodes: Ids of the nodes, excluding the clients that ``traffic`` adds.
         topology: The network's links and failure domains.
         duration_us: Simulated length of a run, in microseconds.
-        raw: The file's content as plain data. Traces embed it so that they can be replayed.
+        raw: The file's content as plain data, with whatever was assumed for a short scenario.
+            Traces embed it so that they can be replayed.
         text: Longer description.
         parameters: Protocol parameters, as written in the file.
         node_parameters: Per-node overrides of ``parameters``.
@@ -104,6 +136,8 @@ class Scenario:
         simpy: The SimPy processes that run beside the nodes, as ``module:function``.
         release: The release whose defaults and random draws apply. It is an earlier one only for
             a scenario that such a release stored with a run or a campaign.
+        completion: What was assumed, if the file left out ``nodes``, ``duration`` or a check's
+            bound, or has ``checks: auto``. Otherwise it is None.
     """
 
     name: str
@@ -141,6 +175,14 @@ class Scenario:
     from_auto_nemesis: bool = False
     simpy: tuple[str, ...] = ()
     release: Release = CURRENT
+    completion: Completion | None = field(default=None, repr=False, compare=False)
+
+    @property
+    def written(self) -> Mapping[str, Any]:
+        """Internal. The data to which overrides apply, so that what is derived follows them."""
+        if self.completion is None or self.completion.completed != self.raw:
+            return self.raw  # a seed's own draws, for example, are not in what was written
+        return self.completion.written
 
     def for_seed(self, seed: int) -> Scenario:
         """Return the concrete scenario to run with ``seed``.
@@ -155,6 +197,8 @@ class Scenario:
         concrete = self if self.draw is None else self.draw(self, seed)
         if concrete.nemesis == AUTO:
             raise ValueError(AUTO_NOT_LOADED)
+        if concrete.completion is not self.completion:
+            concrete = replace(concrete, completion=self.completion)
         return concrete._with_loss_listed()
 
     def _with_loss_listed(self) -> Scenario:

@@ -10,14 +10,17 @@ from splitbrain._runtime.text import join_with_and
 from splitbrain.scenarios.checks.deadlines import awaited_faults, endless_faults, stable_from
 from splitbrain.scenarios.traffic.client_nodes import NodeTraffic
 from splitbrain.scenarios.traffic.spec import Traffic
-from splitbrain.sim.check.result import Result, Unknown
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.result import Obligation, Result, Unknown
 from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec
 from splitbrain.sim.units import format_duration
 
 if TYPE_CHECKING:
+    from splitbrain.scenarios.model import CheckSpec, Scenario
     from splitbrain.scenarios.runs.result import RunResult
 
+_DERIVED_BOUND = Obligation("derived-bound", "deadlines")
 _QUIET = ("converged", "eventual")  # the checks that need the traffic to stop before the end
 
 
@@ -62,6 +65,36 @@ def with_deadline_advice(
         name, _ = results[index]
         advised[index] = name, replace(result, why=why)
     return advised
+
+
+def withdraw_if_bound_is_untested(run: RunResult, spec: CheckSpec, result: Result) -> Result:
+    """Make a pass unknown if the run ended before a time bound that the loader derived.
+
+    A rumor that has reached everyone has met any bound. But it would not have failed a bound that
+    lies after the end of the run, and nobody chose a run that short for this bound.
+    """
+    completion = run.scenario.completion
+    derived = () if completion is None else completion.derived_bounds
+    bound_us = spec.parameters.get("bound_us")
+    is_derived = any(
+        (other.id, other.parameters["bound_us"]) == (spec.id, bound_us) for other in derived
+    )
+    if not (is_derived and bound_us and result.verdict == "ok"):
+        return result
+    start_us = max(stable_from(run), last_call_us(run.scenario))
+    due_us = max(start_us, spec.parameters.get("from_us") or 0) + bound_us
+    if due_us <= run.end_us:
+        return result
+    why = (
+        f"{spec.id} could not have failed: its derived bound of {format_duration(bound_us)} "
+        f"expires at {format_duration(due_us)}, after the end of the run"
+    )
+    return Evidence().undecided(_DERIVED_BOUND, why, due_us=due_us)
+
+
+def last_call_us(scenario: Scenario) -> int:
+    """Return the time of the workload's last operation, or 0."""
+    return max((item.last_us for item in scenario.workload), default=0)
 
 
 def describe_unending_faults(run: RunResult) -> str:

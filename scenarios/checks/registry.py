@@ -14,7 +14,10 @@ from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.checker_inputs import is_bundled
 from splitbrain.scenarios.checks.command_inputs import lacks_watch_keys
 from splitbrain.scenarios.checks.contracts import evaluate_under
-from splitbrain.scenarios.checks.deadline_advice import with_deadline_advice
+from splitbrain.scenarios.checks.deadline_advice import (
+    with_deadline_advice,
+    withdraw_if_bound_is_untested,
+)
 from splitbrain.scenarios.checks.deadlines import evaluate_by_either_deadline
 from splitbrain.scenarios.checks.definition import Check, Parameters, display_name, monitor_key
 from splitbrain.scenarios.checks.failed_operations import with_failures
@@ -168,6 +171,7 @@ def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
             bounds_us.append(0)
             continue
         named = evaluate_by_either_deadline(run, partial(_evaluate, spec))
+        named = [(name, withdraw_if_bound_is_untested(run, spec, result)) for name, result in named]
         named = [(name, _withdraw_if_ambiguous(run, check, result)) for name, result in named]
         results += [(name, _withdraw_if_unread(check, result, unread)) for name, result in named]
         bounds_us += [_parameters(spec).get("bound_us") or 0] * len(named)

@@ -15,26 +15,17 @@ class CoreProtocol:
         name: Its usual name.
         registered: The name of the bundled protocol that implements it.
         examples: The scenarios that ``splitbrain list`` shows after the demo.
-        checks: Checks that suit it, as a scenario would write them.
         abbreviations: Further names for it.
         defaults: The parameters that its own names imply, as a scenario would write them.
-        activity: A scenario section that gives it something to do, if it needs one. ``SECONDS``
-            stands for the length of the run.
-        parameters: Parameters with which it tolerates a partition, if the defaults do not.
+        activity_key: The section of a scenario that gives it something to do, if it needs one.
     """
 
     name: str
     registered: str
     examples: tuple[str, ...]
-    checks: str
     abbreviations: tuple[str, ...] = ()
     defaults: Mapping[str, Any] = field(default_factory=dict)
-    activity: str = ""
-    parameters: str = ""
-
-    def activity_for(self, duration_us: int) -> str:
-        """Return `activity` for a run of this length."""
-        return self.activity.replace("SECONDS", str(max(1, duration_us // 1_000_000)))
+    activity_key: str = ""
 
     @property
     def names(self) -> tuple[str, ...]:
@@ -58,52 +49,56 @@ class CoreProtocol:
 
 
 CORE_PROTOCOLS = (
-    CoreProtocol(
-        "heartbeat",
-        "heartbeat",
-        ("one-way-partition", "heartbeat-lossy"),
-        "[eventually-perfect: {bound: 5s}]",
-    ),
+    CoreProtocol("heartbeat", "heartbeat", ("one-way-partition", "heartbeat-lossy")),
     CoreProtocol(
         "phi-accrual",
         "heartbeat",
         ("phi-vs-fixed-jitter", "detectors-five-regions"),
-        "[eventually-perfect: {bound: 10s}]",  # phi waits longer once it has seen a partition
         defaults={"detectors": {"phi": {}}},
     ),
     CoreProtocol(
-        "gossip",
-        "rumor",
-        ("anti-entropy-partition", "swim-crash"),
-        "[delivered-to-all: {bound: 10s}]",
-        activity="workload: [{at: 1s, node: n1, invoke: Publish, with: {rumor: news}}]",
-        parameters="{mode: push-pull, k: null}",
+        "gossip", "rumor", ("anti-entropy-partition", "swim-crash"), activity_key="workload"
     ),
-    CoreProtocol(
-        "raft",
-        "raft",
-        ("raft-split-brain", "raft-figure-8"),
-        "[replicated-log, linearizable]",
-        activity="traffic: {clients: 3, think: 100ms}",
-    ),
+    CoreProtocol("raft", "raft", ("raft-split-brain", "raft-figure-8"), activity_key="traffic"),
     CoreProtocol(
         "two-phase-commit",
         "two-phase-commit",
         ("two-phase-coordinator-crash", "two-phase-partition"),
-        "[atomic-commit]",
         abbreviations=("2pc",),
-        activity="workload: [{at: 0s, every: 1s, times: SECONDS, node: n1, invoke: Transact, "
-        "with: {write: {n2/x: 1, n3/y: 1}}}]",
+        activity_key="workload",
     ),
 )
 """The five core protocols, which also have a playground and a place in every overview."""
 GOSSIP_HEARTBEAT = CoreProtocol(
-    "gossip-heartbeat",
-    "gossip-heartbeat",
-    ("gossip-ghost-member", "gossip-detectors"),
-    "[eventually-perfect: {bound: 60s}]",  # twice the default timeout
+    "gossip-heartbeat", "gossip-heartbeat", ("gossip-ghost-member", "gossip-detectors")
 )
 STARTER_PROTOCOLS = (*CORE_PROTOCOLS, GOSSIP_HEARTBEAT)
+
+_PACKAGE = "splitbrain.protocols."
+_REGISTERED_BY_CLASS = {
+    f"{_PACKAGE}detectors.heartbeat:PushHeartbeat": "heartbeat",
+    f"{_PACKAGE}dissemination.rumor:RumorMongering": "rumor",
+    f"{_PACKAGE}consensus.raft.server:RaftServer": "raft",
+    f"{_PACKAGE}commit.two_phase:TwoPhaseCommit": "two-phase-commit",
+}
+
+
+def core_of(cls: type) -> CoreProtocol | None:
+    """Return the core protocol of its process class, of a seeded bug or of a user's subclass.
+
+    A bundled relative, such as three-phase commit, promises other things, and so gives None.
+    """
+    for base in cls.__mro__:
+        if registered := _REGISTERED_BY_CLASS.get(f"{base.__module__}:{base.__qualname__}"):
+            is_relative = any(_is_bundled_relative(other, base) for other in cls.__mro__)
+            return None if is_relative else core_protocol(registered)
+    return None
+
+
+def _is_bundled_relative(cls: type, core_class: type) -> bool:
+    module = cls.__module__
+    is_bundled = module.startswith(_PACKAGE) and not module.startswith(f"{_PACKAGE}seeded_bugs")
+    return is_bundled and cls is not core_class and issubclass(cls, core_class)
 
 
 def core_protocol(name: object) -> CoreProtocol | None:

@@ -11,7 +11,8 @@ SCENARIO = {
     "node_parameters": "Parameters of single nodes: `{n3: {heartbeat: 20ms}}`.",
     "nodes": "A number of nodes, named n1, n2, …, or ids such as `[a, b]` or `s1..s5`, or one of "
     "these per node kind. "
-    "It may be omitted if `topology` is a graph.",
+    "It may be omitted if `topology` is a graph. "
+    "Default for a core protocol: 5, or as many as the scenario names.",
     "topology": "Which nodes are linked. Default: a full mesh.",
     "link": "The properties of every network link. Default: 1 ms and no loss.",
     "service": "The time that a node takes for each step. Default: 0.",
@@ -23,9 +24,10 @@ SCENARIO = {
     "traffic": "Simulated clients, which send requests over the network.",
     "faults": "The faults to inject in every run.",
     "nemesis": "Random faults drawn from the seed: `auto`, or your own settings.",
-    "checks": "The properties that must hold.",
+    "checks": "The properties that must hold, or `auto` for a core protocol's own guarantees.",
     "metrics": "The measurements to report.",
-    "duration": "The simulated time of a run, after the start-up of any servers.",
+    "duration": "The simulated time of a run, after the start-up of any servers. "
+    "Default for a core protocol: long enough to recover from the last fault.",
     "seeds": "The seeds to use by default: `[1, 2, 3]` or `1..20`. Default: `[1]`.",
     "unavailable_after": "A longer gap between successful operations counts as an outage. "
     "Default: ten times the median latency of the slowest type of operation, before the first "

@@ -82,7 +82,7 @@ KEYS = (
 )
 """The top-level keys of a scenario file."""
 REQUIRED_KEYS = ("protocol", "nodes", "duration")
-"""The keys that every scenario file must have."""
+"""The keys that every scenario must have. For a core protocol, the loader adds the last two."""
 
 
 @dataclass(slots=True)
@@ -336,8 +336,8 @@ def _traffic_errors(kinds: Kinds, traffic: Traffic, duration_us: int) -> list[Fi
         )
         hint = "remove traffic, and use workload to invoke this protocol's operations"
         if (core := core_protocol(str(kinds))) is not None:
-            instead = core.activity_for(duration_us)
-            hint = f"remove traffic, and use {instead}" if instead else "remove traffic"
+            instead = "; `checks: auto` supplies a workload" if core.activity_key else ""
+            hint = f"remove traffic{instead}"
         return [FieldError(str(kinds), allowed, path=("traffic",), hint=hint)]
     supported = spec_of(client_class_for_commands(kinds.client, traffic.commands)).operations
     unsupported = [

@@ -15,6 +15,7 @@ from splitbrain.scenarios.checks.metrics import METRICS
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.model import AUTO
 from splitbrain.scenarios.process.class_loading import Protocol
+from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
 from splitbrain.scenarios.process.node_kinds import NAME as KIND
 from splitbrain.scenarios.process.parameters import parameters_schema
 from splitbrain.scenarios.process.plugins import PATH_SCHEMA
@@ -23,7 +24,7 @@ from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS
 from splitbrain.scenarios.reading import key_descriptions as descriptions
 from splitbrain.scenarios.reading.graph_files import SUFFIXES
 from splitbrain.scenarios.reading.scalar_fields import MAX_NODES, NAME, NODE_ID
-from splitbrain.scenarios.reading.scenario import KEYS, REQUIRED_KEYS
+from splitbrain.scenarios.reading.scenario import KEYS
 from splitbrain.scenarios.traffic.parse import MAELSTROM_KEYS, TRAFFIC_KEYS
 from splitbrain.scenarios.traffic.workload import MAX_CALLS, operations_of
 from splitbrain.sim.check.commit import MAY_BLOCK
@@ -57,14 +58,45 @@ def schema() -> Schema:
         "description": "A protocol, a network, the faults to inject and the properties to check.",
         "type": "object",
         "properties": keys,
-        "required": [key for key in REQUIRED_KEYS if key != "nodes"],
-        # `nodes` is required unless the topology is a graph, which supplies the nodes.
-        "if": {"required": ["topology"], "properties": {"topology": _any(_GRAPH_FILE, _HAS_GRAPH)}},
-        "else": {"required": ["nodes"]},
+        "required": ["protocol"],
+        "if": {"properties": {"protocol": _completed_protocols()}},
+        "else": _complete_scenario(),
         "additionalProperties": False,
         "allOf": [_protocol_rules(protocol) for protocol in (*PROTOCOLS.values(), *aliases)],
         "$defs": definitions,
     }
+
+
+def _completed_protocols() -> Schema:
+    """Return the protocols whose scenarios may be short. A user's class may extend a core one."""
+    names = [name for core in CORE_PROTOCOLS for name in core.names]
+    names += [plugin.name for plugin in PROTOCOLS.plugins]
+    return _any({"enum": list(dict.fromkeys(names))}, PATH_SCHEMA)
+
+
+def _complete_scenario() -> Schema:
+    """Return what the scenario of any other protocol must state."""
+    bounded = [check.id for check in CHECKS.values() if _has_derived_bound(check)]
+    check = {
+        "not": {"enum": bounded},
+        "properties": {name: {"type": "object", "required": ["bound"]} for name in bounded},
+    }
+    return {
+        "required": ["duration"],
+        "properties": {
+            "nodes": {"not": _NULL},
+            "duration": {"not": _NULL},
+            "checks": _any(_list(check), _NULL),
+        },
+        # `nodes` is required unless the topology is a graph, which supplies the nodes.
+        "if": {"required": ["topology"], "properties": {"topology": _any(_GRAPH_FILE, _HAS_GRAPH)}},
+        "else": {"required": ["nodes"]},
+    }
+
+
+def _has_derived_bound(check: Check) -> bool:
+    required = [name for name, default in check.parameters.items() if default is None]
+    return required == ["bound_us"]
 
 
 # -- schema building blocks -----------------------------------------------------------------------
@@ -140,7 +172,7 @@ def _keys() -> dict[str, Schema]:
         "traffic": traffic,
         "faults": _list(_ref("fault")),
         "nemesis": _any({"const": AUTO}, _ref("nemesis")),
-        "checks": _list(_check()),
+        "checks": _any({"const": AUTO}, _list(_check())),
         "metrics": _list(METRICS.schema),
         "duration": _ref("positive_duration"),
         "seeds": _seeds(),
@@ -159,9 +191,7 @@ def _keys() -> dict[str, Schema]:
             _mapping({"at": _ref("positive_duration")}, {"if_loss": _ref("probability")}),
         ),
     }
-    nullable = {
-        key: form if key in REQUIRED_KEYS else _any(form, _NULL) for key, form in keys.items()
-    }
+    nullable = {key: form if key == "protocol" else _any(form, _NULL) for key, form in keys.items()}
     return described(nullable, descriptions.SCENARIO)
 
 
@@ -229,10 +259,14 @@ def _work_item() -> Schema:
 def _check() -> Schema:
     """Return the JSON Schema of one entry of ``checks``, written ``{id: {parameters}}``.
 
-    A check without required parameters may also be written as its id alone.
+    A check may also be written as its id alone, unless it needs more than a bound that is derived.
     """
     # A parameter whose default is None is required.
-    bare = [check.id for check in CHECKS.values() if None not in check.parameters.values()]
+    bare = [
+        check.id
+        for check in CHECKS.values()
+        if None not in check.parameters.values() or _has_derived_bound(check)
+    ]
     forms = [
         {"title": check.id, "description": check.text, **_mapping({check.id: _parameters(check)})}
         for check in CHECKS.values()
@@ -254,7 +288,7 @@ def _parameters(check: Check) -> Schema:
         if (check.id, name) == ("training-goodput", "at_least"):
             kind = _ref("probability")
         key = name.removesuffix("_us")
-        if default is None:
+        if default is None and not _has_derived_bound(check):
             required[key] = kind
         else:
             optional[key] = kind

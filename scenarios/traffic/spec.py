@@ -47,6 +47,11 @@ class WorkItem:
     role: str | None = None
     optional: bool = False
 
+    @property
+    def last_us(self) -> int:
+        """The time of the last call."""
+        return self.at_us + (self.times - 1) * self.every_us
+
 
 COMMANDS: Mapping[str, type] = by_name(machines.COMMANDS)
 """The command classes of all state machines, by their lowercase names in scenario files."""

@@ -165,11 +165,13 @@ def test_commit_protocol_without_a_promise_is_told_to_make_one():
 @pytest.mark.parametrize("checks", [[], ["mutual-exclusion"]], ids=["no checks", "wrong check"])
 @pytest.mark.parametrize(
     "faults",
-    [[], [{"at": "2s", "crash": "n4"}], [{"at": "500ms", "partition": [["n2"]]}]],
-    ids=["calm", "crash", "endless partition"],
+    [[], [{"at": "2s", "crash": "n4"}], [{"at": "500ms", "for": "1s", "partition": [["n2"]]}]],
+    ids=["calm", "crash", "partition"],
 )
 def test_suggested_sections_cure_a_short_run(protocol, checks, faults):
     raw = {"protocol": protocol, "nodes": 4, "duration": "3s", "faults": faults, "checks": checks}
-    lines = "\n".join(advice_for(run_of(raw)))
-    cured = run_of({**raw, **read_yaml(lines.encode()).value}, dict(SETTING.findall(lines)))
-    assert cured.verdict != "unknown", (lines, cured.verdict.why)
+    assert advice_for(run_of(raw)) == ["checks: auto"]
+    cured = run_of({**raw, "checks": "auto"})
+    if not cured.passed:  # a detector and gossip need more than 3 s
+        cured = run_of({**raw, "checks": "auto"}, advised_settings(cured))
+    assert cured.passed, cured.verdict.why

@@ -138,6 +138,7 @@ def command(
     or the nemesis never took effect, 3 if a run raised an error.
     """
     from splitbrain._api.campaigns import open_campaign
+    from splitbrain.report.assumptions import assumption_lines
     from splitbrain.report.campaign import report
     from splitbrain.report.campaign_brief import brief_report
     from splitbrain.report.client_links import client_links
@@ -175,11 +176,15 @@ def command(
     if not quiet:
         more |= {"announce": note, "is_brief": not verbose}
     ended = run_seeds(campaign, chosen, folder, pool, stop=stop, quiet=quiet, **more)
-    summary, notes = folder.finish(), client_links(campaign.scenario)
+    summary = folder.finish()
+    assumptions = assumption_lines(campaign.scenario, is_brief=not verbose)
+    notes = [*client_links(campaign.scenario), *assumptions]
     if ended:
         folder.add_invariant_notes(summary)
         folder.add_explanations(summary, more["seed_s"])
     brief = brief_report(summary, path, notes, metrics=not no_metrics)
     lines = report(summary, path, notes) if verbose else brief
-    print_result(as_json, {**summary, "folder": str(path)}, lines)
+    completion = campaign.scenario.completion
+    assumed = completion.to_json() if completion else {}
+    print_result(as_json, {**summary, **assumed, "folder": str(path)}, lines)
     ctx.exit(worst_exit_code([summary["verdict"]]) if ended else INTERRUPTED)

@@ -105,6 +105,7 @@ def command(
     from splitbrain._api.loading import load_with
     from splitbrain._api.sweeps import SweepRunner
     from splitbrain.cli.run_plots import check_plot_path
+    from splitbrain.report.assumptions import completion_lines
     from splitbrain.report.many_runs import evidence_lines
     from splitbrain.search.campaign import sweep_table
     from splitbrain.search.campaign.sweep import parse_vary, sweep_of
@@ -142,10 +143,16 @@ def command(
     points = sweep_table.points(planned, rows, chosen)
     print_result(
         as_json,
-        result.summary,
-        [sweep_table.table(points, chosen), *evidence_lines(result.summary, "run")],
+        {**result.summary, **(planned.completion.to_json() if planned.completion else {})},
+        [
+            sweep_table.table(points, chosen),
+            *evidence_lines(result.summary, "run"),
+            *completion_lines(planned.completion),
+        ],
     )
     if not as_json:
+        if planned.completion and "duration" in planned.completion.assumed:
+            changes = (*changes, f"duration={planned.raw['duration']}")  # as all points have it
         for line in _example_lines(rows, name, changes):
             note(line)
     if (remark := sweep_table.few_seeds_warning(points)) and not (as_json or quiet):

@@ -66,11 +66,14 @@ def _examine(file: str, changes: tuple[str, ...]) -> tuple[Scenario | None, list
 
 
 def _report(file: str, scenario: Scenario | None, problems: list[Problem]) -> None:
+    from splitbrain.report.assumptions import assumption_lines
     from splitbrain.sim.units import format_duration
 
     if scenario is not None:
         about = f"{len(scenario.nodes)} nodes, {format_duration(scenario.duration_us)}"
         print_text(f"{file}: {coloured('ok', 'valid')} ({scenario.name}, {about})")
+        for line in assumption_lines(scenario):
+            print_text(line)
         return
     for problem in problems:
         note(str(problem))
@@ -84,6 +87,7 @@ def _entry(file: str, scenario: Scenario | None, problems: list[Problem]) -> dic
         "valid": scenario is not None,
         "name": None if scenario is None else scenario.name,
         "problems": [{**asdict(p), "given": _plain(p.given)} for p in problems],
+        **(scenario.completion.to_json() if scenario and scenario.completion else {}),
     }
 
 

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime import shell
 from splitbrain._runtime.text import is_repetition
+from splitbrain.report.assumptions import assumption_lines
 from splitbrain.report.client_links import client_links
 from splitbrain.report.explanation import explain
 from splitbrain.report.explanation.brief import WIDTH, first_few
@@ -73,6 +74,7 @@ def after_verdict(run: RunResult, folder: str | os.PathLike[str]) -> Iterator[st
     explanation = explain(run)
     yield from _verdicts(run, explanation, os.fspath(folder))
     yield from _warnings(run)
+    yield from assumption_lines(run.scenario)
     yield from _faults(run, until_us=run.end_us if explanation is None else explanation.time_us)
     yield from _metrics(result, max_lines=None if explanation is None else _MAX_METRIC_LINES)
     yield from _coverage_conditions(run)
@@ -88,6 +90,7 @@ def after_verdict(run: RunResult, folder: str | os.PathLike[str]) -> Iterator[st
 
 def caveats(run: RunResult, result: Mapping[str, Any]) -> Iterator[str]:
     """Yield the parts of `report` that qualify a verdict, which the short report keeps."""
+    yield from assumption_lines(run.scenario, is_brief=True)
     parts = [_warnings(run)]
     if run.verdict.verdict != "violated":
         parts += [_search_advice(run), _skipped(run)]

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from splitbrain._runtime.text import pluralize
+from splitbrain.report.assumptions import assumption_lines
 from splitbrain.report.campaign import MAX_EXPLAINED_KINDS, explanation_lines
 from splitbrain.report.run_summary import replay_command, scenario_heading
 from splitbrain.report.table import coloured, table
@@ -28,6 +29,7 @@ def seeds_summary(
     yield scenario_heading(scenario)
     shown = ", ".join(f"{number} {coloured(name)}" for name, number in counts.items() if number)
     yield f"{len(results)} seeds: {shown}"
+    yield from assumption_lines(scenario, is_brief=not verbose)
     yield ""
     listed = results
     if not verbose and len(results) > _MAX_ROWS:

@@ -216,6 +216,10 @@ def _has_assertions(result: RunResult) -> bool:
 
 
 def _no_checks(result: RunResult) -> str:
+    completion = result.scenario.completion
+    if completion is not None and completion.omitted:
+        guarantee, why = completion.omitted[0]
+        return f"nothing is left to check: `checks: auto` left out {guarantee}, because {why}"
     advice = "pass checks=[...], or call run() instead of check()"
     if core := core_protocol(result.scenario.protocol):
         advice = f'use scenarios("{core.fuzz}"), which has a load and checks, or {advice}'

@@ -38,6 +38,8 @@ class ProtocolExamples:
     def __init__(self, keys: Mapping[str, Any]) -> None:
         given = {key: value for key, value in keys.items() if value is not None}
         self._keys = {"nodes": 3, "duration": "10s", "parameters": {}, "checks": [], **given}
+        # With `checks="auto"`, the default only spaces the faults, and the bounds set the duration.
+        self._derives_duration = given.get("checks") == AUTO and "duration" not in given
         protocol, nodes, duration = (self._keys[key] for key in ("protocol", "nodes", "duration"))
         if not has_strategy([protocol, nodes]):
             _node_ids(protocol, nodes)  # raises if they are invalid
@@ -68,6 +70,8 @@ class ProtocolExamples:
             raw = self._with_auto_faults(raw, seed, until_us, has_default_link, draw)
         else:
             until_us = max_time_of_strategy(self._keys["faults"]) or until_us
+        if self._derives_duration:
+            raw = {key: value for key, value in raw.items() if key != "duration"}
         has_generated_link = has_default_link or is_from_networks(self._keys["link"])
         if has_generated_link and not _sets_loss(keys):
             return with_loss_until(raw, until_us)

@@ -58,7 +58,8 @@ def scenarios(*subject: Argument[Subject], **keys: Any) -> st.SearchStrategy[Raw
             ``faults`` are those of ``nemesis: auto``, and end by the middle of the run; to have
             them in addition to your own, pass ``nemesis="auto"``. The default ``link`` has the
             latencies and losses of ``networks()``, as far as the protocol's assumptions allow them.
-            Its loss ends with the faults.
+            Its loss ends with the faults. With ``checks="auto"``, a core protocol is checked for
+            its own guarantees, and each example lasts for as long as their bounds need.
 
     Raises:
         ScenarioError: If there is no such scenario or protocol.

@@ -6,7 +6,7 @@ nodes: 3
 duration: 30s
 checks:
   - strong-completness: {bound: 5s}
-  - strong-completeness
+  - reliable-broadcast
   - eventually-perfect: {bound: 5, detector: 3}
   - delivered-to-all: {bond: 5s}
   - {converged: , strong-accuracy: }

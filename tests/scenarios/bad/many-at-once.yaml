@@ -9,7 +9,7 @@ nodes: 3
 link: {loss: 2}
 faults:
   - {at: 1s, crash: n5}
-checks: [strong-completeness]
+checks: [reliable-broadcast]
 metrics: [all]
 duration: soon
 sedes: [1]

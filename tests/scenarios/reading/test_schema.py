@@ -16,7 +16,7 @@ from splitbrain.scenarios.reading.scenario import KEYS, REQUIRED_KEYS
 from splitbrain.scenarios.reading.schema import schema
 from splitbrain.scenarios.reading.yaml import read_yaml
 from splitbrain.scenarios.reading.yaml_events import UnreadableError
-from tests.scenarios.raw_scenarios import odd_values, places, scenario_names, small, tree
+from tests.scenarios.raw_scenarios import odd_values, places, scenario_names, tree
 
 SCHEMA = schema()
 VALIDATOR = jsonschema.Draft202012Validator(SCHEMA)
@@ -37,6 +37,7 @@ NOT_SEEN = {
     "protocol-not-a-process": "what a class is",
     "seeds-backwards": "order of numbers in a text",
     "rumor-refused": "what the protocol itself refuses",
+    "yaml-huge-number": "the number is read as null, which a core protocol's `nodes` may be",
     "topology-racks": "names of nodes",
     "topology-region-fault": "names of regions",
     "topology-unknown-region": "names of regions",
@@ -86,10 +87,25 @@ def test_schema_rejects_structural_errors(name: str) -> None:
     assert VALIDATOR.is_valid(data_of(name)) == (name in NOT_SEEN)
 
 
+@pytest.mark.parametrize(("protocol", "is_core"), [("phi-accrual", True), ("swim", False)])
+@pytest.mark.parametrize(
+    "sections",
+    [
+        {"duration": "60s"},
+        {"nodes": 3},
+        {"nodes": 3, "duration": "60s", "checks": "auto"},
+        {"nodes": 3, "duration": "60s", "checks": ["strong-completeness"]},
+        {"nodes": 3, "duration": "60s", "checks": [{"strong-completeness": {"detector": ""}}]},
+    ],
+)
+def test_only_a_core_protocol_may_be_short(protocol, is_core, sections) -> None:
+    assert VALIDATOR.is_valid({"protocol": protocol, **sections}) == is_core
+
+
 @pytest.mark.parametrize("key", KEYS)
 def test_null_value_counts_as_an_absent_key(key: str) -> None:
     """This holds for both the schema and the loader; a required key then counts as missing."""
-    raw = {**small(), key: None}
+    raw = {"protocol": "swim", "nodes": 3, "duration": "1s", key: None}  # no core protocol
     assert VALIDATOR.is_valid(raw) == (key not in REQUIRED_KEYS)
     if key in REQUIRED_KEYS:
         with pytest.raises(ScenarioError):
@@ -128,7 +144,7 @@ def test_schema_accepts_whatever_the_loader_accepts(name: str, data: Any) -> Non
         ({"parameters": {"intervall": "1s"}}, "parameters"),
         ({"parameters": {"interval": "0s"}}, "parameters"),
         ({"workload": [{"at": "1s", "node": "n1", "invoke": "Publish"}]}, "workload"),
-        ({"checks": ["strong-completeness"]}, "checks"),
+        ({"checks": ["eventually-always"]}, "checks"),
         ({"faults": [{"at": "1s"}]}, "faults"),
         ({"topology": {"ring": None, "star": None}}, "topology"),
         ({"link": {"latency": {"normal": {"mean": "1ms"}}}}, "link"),

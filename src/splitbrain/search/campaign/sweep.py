@@ -14,7 +14,7 @@ import hashlib
 import json
 import pickle
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -23,7 +23,7 @@ from splitbrain.scenarios.model import AUTO
 from splitbrain.scenarios.reading.data_files import inline_data_files
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.reading.graphs import names_graph
-from splitbrain.scenarios.reading.overrides import with_overrides
+from splitbrain.scenarios.reading.overrides import format_settings, with_overrides
 from splitbrain.scenarios.runs.code_digest import code_digest, modules_named
 from splitbrain.search.campaign.errors import CampaignError as CampaignError
 from splitbrain.search.campaign.errors import check_empty as check_empty
@@ -32,9 +32,10 @@ from splitbrain.search.campaign.seed_job import SeedJob
 from splitbrain.search.campaign.stored_inputs import StoredInputs
 from splitbrain.sim.campaign.pools import InlinePool, Pool, ProcessPool
 from splitbrain.sim.campaign.result_store import Row
+from splitbrain.sim.units import format_duration
 
 if TYPE_CHECKING:
-    from splitbrain.scenarios.model import Scenario
+    from splitbrain.scenarios.model import Completion, Scenario
 
 
 Vary = tuple[str, tuple[Any, ...]]
@@ -83,6 +84,7 @@ class Sweep:
     vary: tuple[Vary, ...]
     seeds: tuple[int, ...]
     source: Path | None = None
+    completion: Completion | None = field(default=None, compare=False)  # of a short scenario
 
     def jobs(self) -> Iterator[Job]:
         """Iterate over all combinations of settings and seeds. Later settings vary faster."""
@@ -160,8 +162,10 @@ def sweep_of(scenario: Scenario, vary: Sequence[Vary], seeds: Iterable[int] = ()
 
     scenario = with_chosen_runtimes(scenario)
     chosen = tuple(dict.fromkeys(seeds)) or scenario.seeds
-    sweep = Sweep(scenario.name, scenario.raw, tuple(vary), chosen, scenario.source)
+    sweep = Sweep(scenario.name, scenario.written, tuple(vary), chosen, scenario.source)
     _check(sweep)
+    if scenario.completion is not None or any(path == "checks" for path, _ in vary):
+        sweep = _with_common_duration(sweep)
     for job in sweep.jobs():
         if job.seed == chosen[0]:
             varied = _scenario(sweep, job)
@@ -169,6 +173,23 @@ def sweep_of(scenario: Scenario, vary: Sequence[Vary], seeds: Iterable[int] = ()
             for seed in chosen if varied.nemesis != AUTO else ():
                 varied.for_seed(seed)
     return sweep
+
+
+def _with_common_duration(sweep: Sweep) -> Sweep:
+    """Give all points of a short scenario the longest duration that any of them would get.
+
+    Otherwise a total, such as the number of messages, would grow with the length of the run.
+    """
+    from splitbrain.scenarios.completion.sweeps import common_completion
+
+    jobs = [job for job in sweep.jobs() if job.seed == sweep.seeds[0]]
+    assumed = {}
+    if sweep.raw.get("duration") is None and "duration" not in dict(sweep.vary):
+        longest_us = max(_scenario(sweep, job).duration_us for job in jobs)
+        assumed["duration"] = format_duration(longest_us)
+        sweep = replace(sweep, raw={**sweep.raw, **assumed})
+    points = {format_settings(job.settings): _scenario(sweep, job) for job in jobs}
+    return replace(sweep, completion=common_completion(sweep.raw, assumed, points))
 
 
 def _check(sweep: Sweep) -> None:

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.violation_kinds import failures
+from splitbrain.scenarios.completion.unbounded_checks import checks_with_bounds
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runner import run_scenario
@@ -41,7 +42,7 @@ def explicit_scenario(run: RunResult, check: str) -> Raw:
     if not needs_time_scale:
         dropped.append("time_scale")
     raw = {key: value for key, value in run.scenario.raw.items() if key not in dropped}
-    checks = raw.get("checks", [])
+    checks = checks_with_bounds(run.scenario)
     names = [next(iter(one)) if isinstance(one, Mapping) else str(one) for one in checks]
     if check in names:
         # `recovers` applies even if it is not listed, so dropping it would only reset its bound.

@@ -1,0 +1,21 @@
+"""Completes a short scenario of a core protocol.
+
+Suppose that a file says only this:
+
+    protocol: raft
+    faults: [{at: 2s, crash: leader}]
+    checks: auto
+
+We add five nodes, clients that keep the cluster busy, Raft's guarantees with time bounds that fit
+its parameters and the network, and a duration in which those bounds expire. The result is ordinary
+scenario data. A run stores that, so a later change of these defaults cannot affect a replay.
+
+In reading order:
+
+* `short_scenarios` decides what is missing, and fills it in.
+* `conditions` summarizes the links and the faults.
+* `guarantees` says what each protocol promises under those conditions, and `detector_bounds`
+  finds the time bounds of a failure detector.
+* `activity` gives a protocol something to do, and `default_size` chooses nodes and duration.
+* `unbounded_checks` edits the entries of ``checks``, and `sweeps` sums up a sweep's points.
+"""

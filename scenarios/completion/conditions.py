@@ -1,0 +1,337 @@
+"""Summarizes a scenario's links and faults before it runs, for the derivation of time bounds.
+
+Every figure errs on the side of a slower system. A setting whose effect on time is not modelled
+here gives a reason instead, because a bound that is too short would convict a correct protocol.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass
+from math import exp
+
+from splitbrain.protocols.spec import spec_of
+from splitbrain.protocols.values import NodeId
+from splitbrain.scenarios.auto.fault_model import fault_model
+from splitbrain.scenarios.model import AUTO, Scenario
+from splitbrain.sim.faults import faults as f
+from splitbrain.sim.faults.nemesis_spec import NemesisSpec, find_kinds_by_name
+from splitbrain.sim.links import latency
+from splitbrain.sim.links.links import LinkSpec
+from splitbrain.sim.units import format_duration
+
+RISK = 1e-6
+"""Where a bound depends on chance, the probability with which a correct protocol may miss it."""
+
+_UNMODELLED_KEYS = ("service", "inbox", "disk", "node_parameters", "simpy", "draw")
+_BYZANTINE_KINDS = ("twin", "disk:wipe", "disk:corrupt", "link:corrupt-deliver")
+_MAX_NODES_WITH_OWN_LINKS = 200  # each pair is examined
+
+
+@dataclass(frozen=True, slots=True)
+class Network:
+    """The worst of all links, together with the link faults that never end."""
+
+    fastest_us: int
+    slowest_us: int
+    loss: float
+
+    @property
+    def jitter_us(self) -> int:
+        """The largest difference between two messages' delays."""
+        return self.slowest_us - self.fastest_us
+
+
+@dataclass(frozen=True, slots=True)
+class Conditions:
+    """What a protocol must cope with in a scenario. Each text is a reason, or "" if there is none.
+
+    Attributes:
+        network: The links after the last fault.
+        down: The nodes that a fault names, and that stay down.
+        unnamed_down: How many more may stay down, which are chosen during the run.
+        faults_end_us: When the last fault that ends is over.
+        has_open_end: Whether a fault waits for an event, so that it may end later than that.
+        nemesis_us: The period in which ``nemesis: auto`` adds faults, or 0.
+        byzantine: Why a node may behave worse than by crashing, which voids even safety.
+        unsteady_clocks: Why the nodes' clocks may be wrong.
+        unmodelled: Why no time bound is known.
+        endless: Why the faults are never over.
+    """
+
+    network: Network
+    down: frozenset[NodeId]
+    unnamed_down: int
+    faults_end_us: int
+    has_open_end: bool
+    nemesis_us: int
+    byzantine: str
+    unsteady_clocks: str
+    unmodelled: str
+    endless: str
+
+    @property
+    def max_down(self) -> int:
+        """The largest number of nodes that may be down at the end."""
+        return len(self.down) + self.unnamed_down
+
+    @property
+    def lossy(self) -> str:
+        """Why a guarantee that needs reliable links does not apply, or ""."""
+        return "messages are lost until the end of the run" if self.network.loss else ""
+
+
+def conditions_of(scenario: Scenario) -> Conditions:
+    """Summarize the links and the faults of a scenario."""
+    links = _links(scenario)
+    down, unnamed_down = _permanent_crashes(scenario)
+    byzantine = next(_byzantine_faults(scenario, links), "")
+    unsteady_clocks = next(_unsteady_clocks(scenario), "")
+    reads_clock = spec_of(scenario.kinds.classes[0]).clock
+    has_drift = any(isinstance(fault, f.ClockDrift) for fault in scenario.faults) or any(
+        ppm for _, ppm in scenario.clocks.values()
+    )
+    unmodelled = byzantine or next(_unmodelled_settings(scenario, links), "")
+    if not unmodelled and unsteady_clocks and (reads_clock or has_drift):
+        unmodelled = f"no time bound is known if {unsteady_clocks}"
+    return Conditions(
+        network=_network(scenario, links),
+        down=down,
+        unnamed_down=unnamed_down,
+        faults_end_us=_faults_end_us(scenario),
+        has_open_end=any(map(_has_open_end, scenario.faults)),
+        nemesis_us=scenario.duration_us if scenario.nemesis == AUTO else 0,
+        byzantine=byzantine,
+        unsteady_clocks=unsteady_clocks,
+        unmodelled=unmodelled,
+        endless=next(_endless_faults(scenario), ""),
+    )
+
+
+def name_fault(fault: f.Fault) -> str:
+    """Refer to a fault in a sentence: "the partition at 2s"."""
+    return f"the {fault.noun} at {format_duration(fault.at_us)}"
+
+
+# -- links ----------------------------------------------------------------------------------------
+
+
+def _links(scenario: Scenario) -> list[LinkSpec | None]:
+    """Return the distinct links between the nodes. None stands for those that are not known."""
+    topology, nodes = scenario.topology, scenario.nodes
+    if topology.common_link_spec is not None:
+        return [topology.common_link_spec]
+    if len(nodes) > _MAX_NODES_WITH_OWN_LINKS:
+        return [*topology.configured_links(), None]
+    pairs = ((src, dst) for src in nodes for dst in nodes if src != dst)
+    return list(dict.fromkeys(topology.link(src, dst) for src, dst in pairs))
+
+
+def _network(scenario: Scenario, links: Iterable[LinkSpec | None]) -> Network:
+    known = [link for link in links if link is not None]
+    fastest_us = min((link.latency.lower_bound_us for link in known), default=0)
+    slowest_us = max(map(_slowest_us, known), default=0)
+    delivered = min(((1 - link.loss) * (1 - link.corrupt) for link in known), default=1.0)
+    for fault in scenario.faults:
+        if isinstance(fault, f.Link) and fault.is_background and not _has_length(fault):
+            slowest_us += fault.longest_delay_us
+            delivered *= (1 - fault.loss) * (1 - fault.corrupt)
+    return Network(fastest_us, slowest_us, loss=1 - delivered)
+
+
+def _slowest_us(link: LinkSpec) -> int:
+    delays = [link.latency]
+    if link.reorder:
+        delays.append(link.reorder_extra or link.latency)
+    # Without a limit there is no time bound, but the default duration still needs a figure.
+    return sum(_upper_limit_us(delay) or delay.lower_bound_us for delay in delays)
+
+
+def _upper_limit_us(delay: latency.Latency) -> int | None:
+    """Return a delay that at most one message in a billion exceeds, or None if none is known."""
+    match delay:
+        case latency.Constant():
+            return delay.us
+        case latency.Uniform():
+            return delay.high_us
+        case latency.Empirical():
+            return max(delay.samples_us)
+        case latency.Normal():
+            return max(delay.mean_us, delay.min_us) + 6 * delay.sd_us
+        case latency.Exponential():
+            return delay.min_us + 21 * delay.mean_us
+        case latency.LogNormal() if delay.sigma <= 1:
+            return delay.min_us + round(delay.median_us * exp(6 * delay.sigma))
+        case latency.Pareto():
+            return delay.cap_us
+        case latency.Shifted():
+            base_us = _upper_limit_us(delay.base)
+            return None if base_us is None else base_us + delay.offset_us
+    return None
+
+
+# -- faults ---------------------------------------------------------------------------------------
+
+
+def planned_end_us(fault: f.Fault, scenario: Scenario) -> int | None:
+    """Return when a fault is lifted, or None if it may stay in force.
+
+    A fault that waits for an event is taken to start at once, unless it has a limit.
+    """
+    if fault.until_us is not None:
+        return fault.until_us
+    if (after := fault.after) is not None and after.repeat is None and not after.within_us:
+        return None
+    if after is not None and (after.for_us or fault.without_end == "instant"):
+        length_us = (after.repeat or 1) * (after.delay_us + (after.for_us or 0))
+        return fault.at_us + (after.within_us or 0) + length_us
+    if fault.without_end == "instant" or _counts_messages(fault):
+        return fault.at_us
+    if after is not None:  # it may start after the entry that would end it
+        return None
+    endings = (later for later in scenario.faults if _ends(later, fault))
+    return min((later.at_us for later in endings), default=None)
+
+
+def _has_length(fault: f.Fault) -> bool:
+    return fault.after is not None and fault.after.for_us is not None
+
+
+def _counts_messages(fault: f.Fault) -> bool:
+    return isinstance(fault, f.OneMessage) and fault.times != f.ALL_MESSAGES
+
+
+def _has_open_end(fault: f.Fault) -> bool:
+    waits = _counts_messages(fault) or (fault.after is not None and not fault.after.within_us)
+    return waits and fault.until_us is None
+
+
+def _ends(later: f.Fault, fault: f.Fault) -> bool:
+    """Return whether ``later`` is sure to end ``fault`` on all of its nodes."""
+    is_ending = f.NAMES[type(later)] == fault.ended_by and later.after is None
+    if not is_ending or later.at_us <= fault.at_us:
+        return False
+    ended: f.Targets = getattr(later, "targets", (f.Target("all"),))
+    if any(target.kind == "all" for target in ended):
+        return True
+    # A role or a random draw may select another node the second time.
+    targets: f.Targets = getattr(fault, "targets", ())
+    return all(target.kind not in ("role", "random") and target in ended for target in targets)
+
+
+def _faults_end_us(scenario: Scenario) -> int:
+    ends_us = [scenario.last_planned_end_us]
+    for fault in scenario.faults:
+        end_us = planned_end_us(fault, scenario) or fault.at_us
+        ends_us.append(end_us + fault.longest_delay_us)
+    if isinstance(scenario.nemesis, NemesisSpec):
+        ends_us.append(scenario.nemesis.latest_fault_end_us)
+    return max(ends_us)
+
+
+def _permanent_crashes(scenario: Scenario) -> tuple[frozenset[NodeId], int]:
+    named: list[NodeId] = []
+    unnamed = 0
+    for fault in scenario.faults:
+        if not isinstance(fault, f.Crash) or planned_end_us(fault, scenario) is not None:
+            continue
+        for target in fault.targets:
+            if target.kind == "node":
+                named.append(target.name)
+            else:
+                repeat = 1 if fault.after is None else fault.after.repeat or 1
+                unnamed += repeat * _max_selected(target, fault, scenario)
+    down = frozenset(node for node in named if node in scenario.nodes)  # a client may crash too
+    return down, min(unnamed, len(scenario.nodes) - len(down))
+
+
+def _max_selected(target: f.Target, fault: f.Fault, scenario: Scenario) -> int:
+    if target.kind in ("random", "trigger") or target.name == "coordinator":
+        return target.count
+    if target.kind in ("rack", "zone", "region"):
+        return len(scenario.topology.nodes_in_domain(target.kind, target.name))
+    if target.name == "leader":
+        # A leader that is cut off or paused still has the role after its successor is elected.
+        is_cut_off = scenario.nemesis == AUTO or any(
+            other.at_us < fault.at_us <= (planned_end_us(other, scenario) or fault.at_us)
+            for other in scenario.faults
+            if other.affects == "network" or other.stops == "pause"
+        )
+        return 2 if is_cut_off else 1
+    return len(scenario.nodes)
+
+
+def repeats_until_end(entry: object) -> bool:
+    """Return whether an entry of ``faults`` repeats at intervals for as long as a run lasts."""
+    if not isinstance(entry, Mapping) or "every" not in entry or "until" in entry:
+        return False
+    count = entry.get("repeat", "all")
+    if "message" not in entry:  # there, `times` counts messages
+        count = entry.get("times", count)
+    return bool(count == "all")
+
+
+def _endless_faults(scenario: Scenario) -> Iterator[str]:
+    for fault in scenario.faults:
+        is_tolerable = fault.without_end in ("permanent", "background") and not _has_length(fault)
+        if planned_end_us(fault, scenario) is None and not is_tolerable:
+            yield f"{name_fault(fault)} never ends; give it a length with `for`"
+    if any(map(repeats_until_end, scenario.raw.get("faults") or ())):
+        yield "a fault repeats until the end of the run; limit it with `until`"
+
+
+# -- what the protocols or the bounds do not allow for --------------------------------------------
+
+
+def _byzantine_faults(scenario: Scenario, links: Iterable[LinkSpec | None]) -> Iterator[str]:
+    for fault in scenario.faults:
+        if isinstance(fault, f.Twin):
+            yield "a twin is Byzantine, and the protocol tolerates only crashes"
+        elif isinstance(fault, f.Disk) and (fault.kind == "wipe" or not fault.detected):
+            yield f"{name_fault(fault)} destroys data that the protocol takes to be durable"
+    for link in (*links, *scenario.faults):
+        if isinstance(link, LinkSpec | f.Link) and link.corrupt and link.corrupt_mode == "deliver":
+            yield "corrupted messages are delivered, and the protocol trusts what it receives"
+    if isinstance(nemesis := scenario.nemesis, NemesisSpec):
+        for name, _ in nemesis.kind_names_and_options:
+            for kind in find_kinds_by_name(name):
+                is_drawn = nemesis.mode == "safety" or not kind.harm
+                if is_drawn and kind.name in _BYZANTINE_KINDS:
+                    yield f"the nemesis draws {kind.name}, which the protocol does not tolerate"
+
+
+def _unsteady_clocks(scenario: Scenario) -> Iterator[str]:
+    if scenario.clocks or any(fault.affects == "clock" for fault in scenario.faults):
+        yield "the nodes' clocks disagree"
+    nemesis, may_skew = scenario.nemesis, False
+    if isinstance(nemesis, NemesisSpec):
+        names = (name for name, _ in nemesis.kind_names_and_options)
+        keywords = (kind.keyword for name in names for kind in find_kinds_by_name(name))
+        may_skew = any(f.FAULTS[keyword].affects == "clock" for keyword in keywords)
+    elif nemesis == AUTO:
+        assumptions = fault_model(scenario).assumptions
+        may_skew = bool(assumptions.max_clock_skew or assumptions.max_drift)
+    if may_skew:
+        yield "the nemesis changes the nodes' clocks"
+
+
+def _unmodelled_settings(scenario: Scenario, links: Iterable[LinkSpec | None]) -> Iterator[str]:
+    for key in _UNMODELLED_KEYS:
+        if scenario.raw.get(key):
+            yield f"no time bound is known with `{key}`"
+    if isinstance(scenario.nemesis, NemesisSpec):
+        yield "no time bound is known under a nemesis other than `nemesis: auto`"
+    elif scenario.nemesis == AUTO and fault_model(scenario).nodes_that("stop"):
+        yield "no time bound is known if the nemesis leaves nodes down"
+    for link in links:
+        if link is None:
+            yield "no time bound is known for this `topology`"
+        elif link.burst or link.bandwidth_bps or link.recording:
+            yield "no time bound is known for a link with `burst`, `bandwidth` or `recording`"
+        elif None in map(_upper_limit_us, (link.latency, link.reorder_extra or link.latency)):
+            yield "the latency has no upper limit"
+    for fault in scenario.faults:
+        is_lasting = fault.affects in ("disk", "speed") and planned_end_us(fault, scenario) is None
+        is_reconfiguration = isinstance(fault, f.Restart) and fault.parameters is not None
+        if is_lasting or is_reconfiguration or fault.acts_at_restart:
+            yield f"no time bound is known after {name_fault(fault)}"

@@ -1,0 +1,58 @@
+"""The default number of nodes and the default duration of a core protocol's scenario."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Any
+
+from splitbrain.scenarios.auto.needs import Needs
+from splitbrain.scenarios.checks.deadline_advice import last_call_us, round_up
+from splitbrain.scenarios.completion.conditions import Conditions
+from splitbrain.scenarios.completion.guarantees import Guarantee
+from splitbrain.scenarios.model import Scenario
+
+_NODES = 5
+_NUMBERED_NODE = re.compile(r"\bn([1-9][0-9]{0,5})\b")
+_FREE_TEXT = ("name", "title", "text", "protocol", "checks", "sometimes", "rumor")
+_BOUNDS_UNDER_NEMESIS = 4  # the default period for a nemesis's faults, in time bounds
+
+
+def default_nodes(raw: Mapping[str, Any]) -> int:
+    """Return five, or more if the scenario's data names a later node than n5."""
+    numbers = (int(number) for text in _texts(raw) for number in _NUMBERED_NODE.findall(text))
+    return max([_NODES, *numbers])
+
+
+def _texts(value: object) -> Iterator[str]:
+    if isinstance(value, Mapping):
+        for key, item in value.items():
+            if key not in _FREE_TEXT:
+                yield key
+                yield from _texts(item)
+    elif isinstance(value, list):
+        for item in value:
+            yield from _texts(item)
+    elif isinstance(value, str):
+        yield value
+
+
+def default_duration_us(
+    scenario: Scenario, conditions: Conditions, guarantees: Iterable[Guarantee], has_nemesis: bool
+) -> int:
+    """Return a duration that leaves the protocol the time to recover from the last fault.
+
+    A guarantee that cannot be checked counts too, so that the report still shows the recovery.
+    """
+    bounds_us = [guarantee.bound_us for guarantee in guarantees if guarantee.is_in_auto]
+    bound_us = max([*bounds_us, Needs.of(scenario.checks).bound_us])
+    planned_us = [conditions.faults_end_us, last_call_us(scenario)]
+    planned_us += [spec.parameters.get("from_us") or 0 for spec in scenario.checks]
+    if (traffic := scenario.traffic) is not None:
+        planned_us += [traffic.from_us, traffic.until_us or 0]
+        planned_us += [call.at_us for call in (*traffic.calls, *traffic.also)]
+    # What must hold from a deadline on is watched for half as long again.
+    duration_us = max(planned_us) + bound_us * 3 // 2
+    if has_nemesis:
+        duration_us = max(duration_us, _BOUNDS_UNDER_NEMESIS * bound_us)
+    return round_up(duration_us, digits=2)

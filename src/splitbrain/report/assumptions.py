@@ -1,0 +1,65 @@
+"""Says what was assumed for a short scenario, and which guarantees are not checked."""
+
+from __future__ import annotations
+
+import textwrap
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Any
+
+from splitbrain.scenarios.model import AUTO, Completion, Omission, Scenario
+from splitbrain.sim.validation import format_flow
+
+_WIDTH = 98
+_MAX_BRIEF_CALLS = 1
+
+
+def assumption_lines(scenario: Scenario, *, is_brief: bool = False) -> Iterator[str]:
+    """Yield the lines for a short scenario, and none for another."""
+    return completion_lines(scenario.completion, is_brief=is_brief)
+
+
+def completion_lines(completion: Completion | None, *, is_brief: bool = False) -> Iterator[str]:
+    """Yield the guarantees that are not checked, and then what was assumed."""
+    if completion is None:
+        return
+    yield from _omission_lines(completion.omitted)
+    heading = "assumed:"
+    if completion.written.get("nemesis") == AUTO:
+        heading = "assumed, before `nemesis: auto` fits the duration and the load to each seed:"
+    yield from _section_lines(heading, completion.assumed, is_brief=is_brief)
+
+
+def _omission_lines(omitted: Iterable[Omission]) -> Iterator[str]:
+    """Yield the guarantees that are not checked. Those with the same reason share a line."""
+    by_reason: dict[str, list[str]] = {}
+    for omission in omitted:
+        by_reason.setdefault(omission.why, []).append(omission.guarantee)
+    for why, guarantees in by_reason.items():
+        yield from _wrapped(f"not checked: {', '.join(guarantees)}, because {why}", "")
+
+
+def _section_lines(heading: str, sections: Mapping[str, Any], *, is_brief: bool) -> Iterator[str]:
+    """Yield a heading, and under it the sections as a scenario file would have them."""
+    if sections:
+        yield heading
+    for key, value in sections.items():
+        if key != "workload" or not isinstance(value, list):
+            yield from _wrapped(f"{key}: {format_flow(value)}", "  ")
+            continue
+        yield f"  {key}:"
+        shown = value[:_MAX_BRIEF_CALLS] if is_brief else value
+        for entry in shown:
+            yield from _wrapped(f"- {format_flow(entry)}", "    ")
+        if more := len(value) - len(shown):
+            yield f"    # and {more} more like it (see --verbose)"
+
+
+def _wrapped(text: str, indent: str) -> list[str]:
+    return textwrap.wrap(
+        text,
+        _WIDTH,
+        initial_indent=indent,
+        subsequent_indent=f"{indent}  ",
+        break_on_hyphens=False,
+        break_long_words=False,
+    )

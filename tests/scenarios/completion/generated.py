@@ -1,0 +1,183 @@
+"""Generates short scenarios of the core protocols, with varied timing, loss and faults.
+
+`python -m tests.scenarios.completion.generated FIRST LAST` runs a range of them, and prints those
+that do not hold.
+"""
+
+import json
+import sys
+from collections import Counter
+from random import Random
+
+import splitbrain as sb
+from splitbrain.scenarios.loader import ScenarioError
+
+PROTOCOLS = ("raft", "2pc", "gossip", "heartbeat", "phi-accrual")
+WITHOUT_BOUND = {
+    "raft": ["progress", "eventual-leader"],
+    "gossip": ["delivered-to-all"],
+    "heartbeat": ["strong-completeness", "eventual-strong-accuracy", "timely-detection"],
+    "phi-accrual": ["strong-completeness", "eventually-perfect", "timely-detection"],
+}
+
+
+def short_scenario(number):
+    rng = Random(number)
+    protocol = PROTOCOLS[number % len(PROTOCOLS)]
+    scenario = {"protocol": protocol, "checks": "auto"}
+    n_nodes = 5
+    if rng.random() < 0.6:
+        large = [9, 20] if protocol == "gossip" else []
+        n_nodes = scenario["nodes"] = rng.choice([3, 3, 4, 5, 7, *large])
+    if rng.random() < 0.7:
+        scenario["link"] = _link(rng)
+    if rng.random() < 0.7:
+        scenario["parameters"] = _parameters(rng, protocol)
+    unit_ms = 300 if protocol in ("raft", "2pc") else 1300
+    n_faults = rng.choice([0, 1, 1, 2, 2, 3, 4])
+    scenario["faults"] = [_fault(rng, protocol, n_nodes, unit_ms) for _ in range(n_faults)]
+    if rng.random() < 0.15:
+        scenario["nemesis"] = "auto"
+    elif rng.random() < 0.1:
+        scenario["duration"] = f"{rng.randint(25, 45) * unit_ms}ms"
+    return scenario
+
+
+def with_listed_checks(scenario):
+    """Return the scenario with checks that lack their bounds, or None if it can have none."""
+    if scenario["protocol"] not in WITHOUT_BOUND:
+        return None
+    completed = sb.load(scenario).raw
+    activity = {
+        key: completed[key] for key in ("traffic", "workload", "parameters") if key in completed
+    }
+    if "traffic" in activity:
+        client = {**activity["traffic"]["client"], "deadline": "10m"}
+        activity["traffic"] = {**activity["traffic"], "client": client}
+    checks = WITHOUT_BOUND[scenario["protocol"]]
+    if not any("crash" in fault and "for" not in fault for fault in scenario["faults"]):
+        checks = [check for check in checks if check != "strong-completeness"]
+    listed = {**scenario, **activity, "checks": checks}
+    try:
+        sb.load(listed)
+    except ScenarioError as error:
+        assert all("cannot be derived" in problem.hint for problem in error.problems), error
+        return None
+    return listed
+
+
+def _link(rng):
+    low = rng.choice([1, 1, 2, 5, 10, 20, 80])
+    latency = f"{low}ms..{low * rng.choice([1, 2, 5])}ms"
+    if rng.random() < 0.15:
+        latency = rng.choice(
+            [
+                {"normal": {"mean": f"{low}ms", "sd": f"{low * 200}us"}},
+                {"exponential": {"mean": f"{low * 300}us"}},
+                {"lognormal": {"median": f"{low}ms", "sigma": 0.3}},
+            ]
+        )
+    link = {"latency": latency}
+    if rng.random() < 0.25:
+        link["loss"] = rng.choice(["1%", "10%", "30%"])
+    if rng.random() < 0.15:
+        link[rng.choice(["duplicate", "reorder"])] = "20%"
+    return link
+
+
+def _parameters(rng, protocol):
+    if protocol == "raft":
+        timeout_ms = rng.choice([60, 150, 400, 1000])
+        spread = rng.choice([1.2, 2, 2, 3])
+        return {
+            "election_timeout": [f"{timeout_ms}ms", f"{int(timeout_ms * spread)}ms"],
+            "heartbeat": f"{timeout_ms // rng.choice([2, 3, 5])}ms",
+            "pre_vote": rng.random() < 0.5,
+            "check_quorum": rng.random() < 0.5,
+        }
+    if protocol == "2pc":
+        waits = ("vote_timeout", "inquire", "resend")
+        return {
+            **{key: f"{rng.choice([40, 200, 1000, 2500])}ms" for key in waits},
+            "presume": rng.choice(["abort", "commit", "nothing"]),
+            "cooperative": rng.random() < 0.5,
+        }
+    if protocol == "gossip":
+        return {
+            "period": rng.choice(["50ms", "400ms", "2s"]),
+            "fanout": rng.choice([1, 1, 2]),
+            "mode": rng.choice(["push", "pull", "push-pull"]),
+            "phase": rng.choice(["aligned", "random"]),
+        }
+    interval_ms = rng.choice([200, 500, 1000, 2000])
+    parameters = {"interval": f"{interval_ms}ms"}
+    if protocol == "heartbeat":
+        timeout = f"{int(interval_ms * rng.choice([1.1, 1.5, 3, 6]))}ms"
+        other = rng.choice(["nfd-e", "bertier", "deadline", "nfd-s"])
+        parameters["detectors"] = rng.choice(
+            [{"fixed": {"timeout": timeout}}, {"fixed": {"timeout": timeout}, other: {}}]
+        )
+    else:
+        phi = {"threshold": rng.choice([1, 3, 8, 12]), "window": rng.choice([4, 20, 1000])}
+        preset = {"use": rng.choice(["akka", "cassandra", "chitchat", "hazelcast"])}
+        capped = {**phi, "max_interval": f"{3 * interval_ms}ms"}
+        parameters["detectors"] = {"phi": rng.choice([phi, phi, preset, capped])}
+    if rng.random() < 0.2:
+        parameters["max_local_pause"] = f"{interval_ms}ms"
+    return parameters
+
+
+def _fault(rng, protocol, n_nodes, unit_ms):
+    named = f"n{rng.randint(1, n_nodes)}"
+    roles = {"raft": ["leader"] * 3, "2pc": ["coordinator"]}.get(protocol, [])
+    target = rng.choice([named, named, {"random": 1}, *roles])
+    at = {"at": f"{rng.randint(1, 10) * unit_ms}ms", "optional": True}
+    timed = {**at, "for": f"{rng.randint(1, 7) * unit_ms}ms"}
+    if rng.random() < 0.05:
+        timed = at
+    repeated = {**at, "for": f"{unit_ms}ms", "every": f"{2 * unit_ms}ms", "times": 3}
+    return rng.choice(
+        [
+            {**at, "crash": target},
+            {**at, "crash": target},
+            {**at, "restart": target},
+            {**timed, "crash": target},
+            {**timed, "crash": target},
+            {**timed, "pause": target},
+            {**timed, "slow": target, "factor": 20},
+            {**timed, "crash_loop": target, "up": f"{unit_ms}ms", "down": f"{unit_ms // 3}ms"},
+            {**timed, "partition": {"isolate": target}},
+            {**timed, "partition": {"minority": named}},
+            {**timed, "partition": "halves"},
+            {**repeated, "partition": {"isolate": named}},
+            {**timed, "hold": "all"},
+            {**timed, "link": "all", "loss": rng.choice(["20%", "60%"])},
+            {**timed, "link": "all", "delay": rng.choice(["50ms", "700ms"])},
+            {**timed, "link": "all", "jitter": rng.choice(["100ms", "1500ms"])},
+        ]
+    )
+
+
+def runs_of(number):
+    """Yield the run of a generated scenario and, for every third, one with listed checks."""
+    scenario = short_scenario(number)
+    yield scenario, sb.run(scenario, number, trace=False)
+    if number % 3 == 0 and (listed := with_listed_checks(scenario)):
+        yield listed, sb.run(listed, number, trace=False)
+
+
+if __name__ == "__main__":
+    counts = Counter()
+    for number in range(int(sys.argv[1]), int(sys.argv[2]) + 1):
+        for scenario, run in runs_of(number):
+            verdict = run.verdict.verdict
+            style = "auto" if scenario["checks"] == "auto" else "listed"
+            counts[style, scenario["protocol"], verdict] += 1
+            if verdict != "ok":
+                omitted = run.scenario.completion.omitted
+                why = run.verdict.why if run.checks else omitted[0].why
+                print(number, style, scenario["protocol"], verdict, why)
+            if verdict == "violated":
+                print(" ", json.dumps(scenario), run.scenario.raw["checks"])
+    for key, count in sorted(counts.items()):
+        print(*key, count)
