@@ -255,7 +255,7 @@ def from_value(raw: object, source: Path | None = None, lines: Positions | None 
     file = str(source) if source is not None else _IN_MEMORY
     try:
         data = _without_shadowed_alias(_as_scenario(raw), source)
-        scenario = _read(data, source)
+        scenario = _read_or_correct(data, source)
     except FieldError as error:
         raise ScenarioError(_problems(error.errors, file, lines)) from None
     if scenario.kinds.has_asyncio:
@@ -265,6 +265,17 @@ def from_value(raw: object, source: Path | None = None, lines: Positions | None 
 
         return replace(scenario, draw=AutoNemesis(scenario))
     return scenario
+
+
+def _read_or_correct(written: dict[str, Any], source: Path | None) -> Scenario:
+    """Build a scenario, or raise FieldErrors whose hints show the lines to write."""
+    try:
+        return _read(written, source)
+    except FieldError as error:
+        from splitbrain.scenarios.reading.corrections import with_corrections  # rarely needed
+
+        errors = with_corrections(written, error.errors, lambda draft: _read(draft, source))
+        raise FieldErrors(errors) from None
 
 
 def _read(written: dict[str, Any], source: Path | None) -> Scenario:

@@ -7,6 +7,7 @@ the errors, so that the user can fix them all at once.
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Callable, Container, Iterable, Mapping
 from itertools import groupby
@@ -110,6 +111,9 @@ def format_value_for_error(given: object) -> str:
 
 _SYNONYMS = {
     **dict.fromkeys(("time", "when"), ("at", "t")),
+    "interval": ("period",),
+    "period": ("interval",),
+    "clock_skew": ("clock_offset",),
     **dict.fromkeys(("duration", "length", "lasts"), ("for", "duration")),
     **dict.fromkeys(("end", "stop", "to"), ("until",)),
     **dict.fromkeys(("delay", "rtt", "ping"), ("latency", "by", "think")),
@@ -368,10 +372,17 @@ def _misplaced_key_hint(key: str, value: object, nested: Mapping[str, Container[
     return f"write {sections[0]}: {{{key}: {format_flow(value)}}}" if sections else ""
 
 
+# Text that needs no quotes inside braces, unless YAML would read it as another type.
+_PLAIN_TEXT = re.compile(r"-?[\w/]([\w./%+|–-]|[ :](?=[\w|]))*")
+_OTHER_TYPE = re.compile(
+    r"true|false|null|-?[0-9]+(\.[0-9]*)?(e[-+]?[0-9]+)?|0o[0-7]+|0x[0-9a-f]+", re.IGNORECASE
+)
+
+
 def format_flow(value: object) -> str:
     """Format a value as YAML on one line, for a hint that repeats what was given."""
     if isinstance(value, Mapping):
-        entries = (f"{key}: {format_flow(item)}" for key, item in value.items())
+        entries = (f"{format_flow(key)}: {format_flow(item)}" for key, item in value.items())
         return "{" + ", ".join(entries) + "}"
     if isinstance(value, (list, tuple)):
         return f"[{', '.join(map(format_flow, value))}]"
@@ -379,7 +390,17 @@ def format_flow(value: object) -> str:
         return "null"
     if isinstance(value, bool):
         return str(value).lower()
-    return f'"{value}"' if "," in str(value) else str(value)
+    if isinstance(value, str) and (
+        _OTHER_TYPE.fullmatch(value) or not _PLAIN_TEXT.fullmatch(value)
+    ):
+        return '"' + "".join(map(_escape_character, value)) + '"'
+    return str(value)
+
+
+def _escape_character(character: str) -> str:
+    if character.isprintable():
+        return json.dumps(character, ensure_ascii=False)[1:-1]
+    return character.encode("unicode_escape").decode()
 
 
 def _path_segment(key: object) -> str | int:

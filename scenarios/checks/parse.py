@@ -7,6 +7,7 @@ from functools import partial
 from typing import Any
 
 from splitbrain.protocols.spec import spec_of
+from splitbrain.scenarios.checks.check_hints import CheckHints
 from splitbrain.scenarios.checks.checker_inputs import declared_detectors
 from splitbrain.scenarios.checks.definition import Check
 from splitbrain.scenarios.checks.registry import CHECKS
@@ -23,22 +24,38 @@ from splitbrain.sim.validation import (
 )
 
 
-def parse_checks(value: object) -> tuple[CheckSpec, ...]:
-    """Parse a list of checks, each ``id`` or ``{id: {parameters}}``, or raise FieldErrors."""
-    return parse_each(require_list(value, "[{strong-completeness: {bound: 10s}}]"), _parse_check)
+def parse_checks(value: object, hints: CheckHints | None = None) -> tuple[CheckSpec, ...]:
+    """Parse a list of checks, each ``id`` or ``{id: {parameters}}``, or raise FieldErrors.
+
+    With ``hints``, an error offers only the checks that suit the scenario's protocol.
+    """
+    if hints is not None and isinstance(value, str | bool) and not is_check_name(value):
+        raise hints.not_a_list_error(value)
+    entries = require_list(value, "[{strong-completeness: {bound: 10s}}]")
+    return parse_each(entries, partial(_parse_check, hints=hints, entries=entries))
 
 
-def _parse_check(value: object) -> CheckSpec:
+def is_check_name(name: object) -> bool:
+    """Return whether a name stands for a bundled, installed or user's check."""
+    return isinstance(name, str) and (name in CHECKS or CHECKS.path_of(name) is not None)
+
+
+def _parse_check(value: object, hints: CheckHints | None, entries: Sequence[object]) -> CheckSpec:
     name = value
     given: object = None
     if isinstance(value, Mapping):
         if len(value) != 1:
             raise FieldError(dict(value), "one check per list item: an id or {id: {bound: 10s}}")
         ((name, given),) = value.items()
+    prefix = [str(name)] if isinstance(value, Mapping) else []
+    if hints is not None and not is_check_name(name):
+        raise hints.unknown_check_error(name, entries).with_path_prefix(*prefix)
     try:
         return _parse_check_parameters(CHECKS.find(name), {} if given is None else given)
     except FieldError as error:
-        prefix = [str(name)] if isinstance(value, Mapping) else []
+        # Correcting the parameters of such a check would only lead to an inconclusive run.
+        if hints is not None and hints.cannot_apply(name) and not given:
+            raise hints.unsuitable_check_error(str(name)).with_path_prefix(*prefix) from None
         raise error.with_path_prefix(*prefix) from None
 
 

@@ -50,7 +50,7 @@ _WATCH_KEYS_WITHOUT_CONTRACT = {
 }
 
 
-def _watch_keys_of(check: Check) -> tuple[str, ...]:
+def watch_keys_of(check: Check) -> tuple[str, ...]:
     """Return the keys of ``watch`` through which a command can give a check its input."""
     of_contract = () if check.contract is None else check.contract.watched
     return _WATCH_KEYS_WITHOUT_CONTRACT.get(check.id, of_contract)
@@ -68,7 +68,7 @@ def attach(cluster: Cluster, scenario: Scenario) -> dict[str, Any]:
     if BANDWIDTH in scenario.metrics:
         monitors[BANDWIDTH] = BandwidthMeter(cluster)
     for spec in scenario.checks:
-        if lacks_watch_keys(scenario, _watch_keys_of(CHECKS[spec.id])):
+        if lacks_watch_keys(scenario, watch_keys_of(CHECKS[spec.id])):
             cluster.get_or_create_shared_state(AppUsage).needs_suggestions = True
         if (install := CHECKS[spec.id].attach) is not None:
             monitor = install(cluster, _parameters(spec))
@@ -130,7 +130,7 @@ def _withdraw_if_unread(check: Check, result: Result, why: str) -> Result:
 def _withdraw_if_ambiguous(run: RunResult, check: Check, result: Result) -> Result:
     """Make a violation unknown if ``watch`` has read one of several servers on a node."""
     why = run.cluster.get_or_create_shared_state(AppUsage).why_ambiguous
-    if why and isinstance(result, Violated) and _watch_keys_of(check):
+    if why and isinstance(result, Violated) and watch_keys_of(check):
         return Evidence().undecided(_UNREADABLE, why)
     return result
 

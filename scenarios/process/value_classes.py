@@ -16,26 +16,31 @@ from splitbrain.sim.programs.lifecycle import ProgramNode
 
 
 def value_class_names(processes: Iterable[type]) -> Iterator[str]:
-    """Yield the names of the classes that a protocol might emit as observations.
+    """Yield the names of the `value_classes`."""
+    return (cls.__name__ for cls in value_classes(processes))
+
+
+def value_classes(processes: Iterable[type]) -> Iterator[type]:
+    """Yield the classes that a protocol might emit as observations.
 
     The scenario loader uses them to detect misspelled names. Protocols do not declare their
     observations, so this is an overestimate: it has every dataclass, named tuple and struct found
     in the modules that define ``processes`` and in the modules that those import. The last take
-    long to search, so they come last. A name may occur several times.
+    long to search, so they come last. A class may occur several times.
     """
     bases = [base for cls in processes for base in cls.__mro__[:-1]]
     if ProgramNode in bases:
-        yield from _value_names(_members([output]))
+        yield from _values(_members([output]))
     modules = dict.fromkeys(sys.modules.get(base.__module__) for base in bases)
     visible = _members([*bases, *modules])
-    yield from _value_names(visible)
+    yield from _values(visible)
     helpers = [one for one in visible if isinstance(one, (ModuleType, FunctionType, type))]
     imported = dict.fromkeys(getmodule(one) for one in helpers if not _is_value(one))
-    yield from _value_names(_members(imported))
+    yield from _values(_members(imported))
 
 
-def _value_names(members: Iterable[object]) -> Iterator[str]:
-    return (one.__name__ for one in members if isinstance(one, type) and _is_value(one))
+def _values(members: Iterable[object]) -> Iterator[type]:
+    return (one for one in members if isinstance(one, type) and _is_value(one))
 
 
 def _members(namespaces: Iterable[object]) -> list[object]:

@@ -85,7 +85,8 @@ class FaultContext:
             return error
         process = next((p for p in map(self.make, self.nodes) if isinstance(p, CommandKeys)), None)
         if process is None:
-            return error
+            hint = "no node of this protocol has that role; name a node, or write {random: 1}"
+            return FieldError(error.given, error.allowed, path=error.path, hint=error.hint or hint)
         example = "watch: {role: EXPRESSION}" if runs_in_process(process) else ROLES_EXAMPLE
         hint = f"to say which command leads, add the parameter `{example}`"
         if runs_in_process(process):

@@ -16,13 +16,14 @@ from splitbrain.protocols.clients.session_client import SessionClient
 from splitbrain.protocols.derived_defaults import fix_defaults
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
+from splitbrain.scenarios.checks.activity_hints import activity_line
+from splitbrain.scenarios.checks.check_hints import CheckHints
 from splitbrain.scenarios.checks.parse import check_names, parse_checks
 from splitbrain.scenarios.checks.sometimes_assertions import parse_coverage_conditions
 from splitbrain.scenarios.model import AUTO, LOSS_UNTIL, CheckSpec, Scenario, failure_domains
 from splitbrain.scenarios.process.class_loading import protocols_named
 from splitbrain.scenarios.process.client_settings import CLIENT, COMMAND_PROTOCOLS
 from splitbrain.scenarios.process.command_scenarios import with_absolute_directories
-from splitbrain.scenarios.process.core_protocols import core_protocol
 from splitbrain.scenarios.process.factory import ProcessFactories
 from splitbrain.scenarios.process.node_kinds import (
     Kind,
@@ -66,7 +67,9 @@ from splitbrain.sim.faults.ending_loss import parse_loss_until
 from splitbrain.sim.faults.faults import Link
 from splitbrain.sim.faults.nemesis import draw_plan
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec
+from splitbrain.sim.faults.option_constraints import TWIN_SIDES
 from splitbrain.sim.faults.plan import Plan
+from splitbrain.sim.faults.syntax import FAULT_SYNTAX
 from splitbrain.sim.links.latency_syntax import parse_latency
 from splitbrain.sim.links.links import LINK_KEYS, parse_link
 from splitbrain.sim.topology.parse import parse_topology
@@ -120,7 +123,6 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
         "unavailable_after_us": fields.read_optional(
             "unavailable_after", parse_positive_duration, None
         ),
-        "checks": fields.read_optional("checks", parse_checks, ()),
         "sometimes": fields.read_optional("sometimes", parse_coverage_conditions, {}),
         "service": fields.read_optional("service", parse_latency, None),
         "inbox": fields.read_optional("inbox", parse_inbox, None),
@@ -135,6 +137,8 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
     if not release.derives_timing:
         values["traffic"] = fix_defaults(context.traffic)
     nodes, duration_us, kinds = context.nodes, context.duration_us, context.kinds
+    hints = None if context.right is None else CheckHints(context.right, raw, duration_us)
+    values["checks"] = fields.read_optional("checks", partial(parse_checks, hints=hints), ())
     values["parameters"] = _read_parameters(fields, context)
     values["node_parameters"] = _read_node_parameters(fields, context)
     values["clocks"] = fields.read_optional("clocks", partial(parse_clocks, nodes=nodes), {})
@@ -335,9 +339,10 @@ def _traffic_errors(kinds: Kinds, traffic: Traffic, duration_us: int) -> list[Fi
             f"a protocol that serves clients: {', '.join(serving)}, or one that handles Request"
         )
         hint = "remove traffic, and use workload to invoke this protocol's operations"
-        if (core := core_protocol(str(kinds))) is not None:
-            instead = "; `checks: auto` supplies a workload" if core.activity_key else ""
-            hint = f"remove traffic{instead}"
+        if activity := activity_line(kinds, duration_us or None):
+            hint = f"remove traffic; `checks: auto` supplies the activity, or write `{activity}`"
+        elif not any(spec_of(cls).operations for cls in kinds.classes):
+            hint = "remove traffic"
         return [FieldError(str(kinds), allowed, path=("traffic",), hint=hint)]
     supported = spec_of(client_class_for_commands(kinds.client, traffic.commands)).operations
     unsupported = [
@@ -471,15 +476,10 @@ def _fault_context(context: _ParseContext) -> FaultContext:
 
 
 def _read_faults(fields: Fields, context: _ParseContext, release: Release) -> Plan:
-    if context.nodes is None:
-        return Plan()
     before = len(fields.errors)
     plan = fields.read_optional("faults", _fault_context(context).parse_faults, None) or Plan()
-    if context.topology is None:  # invalid topology: racks, zones and regions cannot be checked
-        fault_errors = [error for group in fields.errors[before:] for error in group.errors]
-        fields.errors[before:] = [
-            error for error in fault_errors if not any(domain in error.path for domain in DOMAINS)
-        ]
+    fault_errors = [error for group in fields.errors[before:] for error in group.errors]
+    fields.errors[before:] = [error for error in fault_errors if _is_certain(error, context)]
     # A scenario that was derived from a loaded one, as by `nemesis: auto`, lists the loss already.
     if context.loss is None or context.loss in plan.faults:
         return plan
@@ -488,6 +488,14 @@ def _read_faults(fields: Fields, context: _ParseContext, release: Release) -> Pl
     # The loss is one more entry, and a plan has all entries before their repetitions.
     n_entries = sum(fault.repeating_entry in (None, index) for index, fault in enumerate(plan))
     return Plan((*plan.faults[:n_entries], context.loss, *plan.faults[n_entries:]))
+
+
+def _is_certain(error: FieldError, context: _ParseContext) -> bool:
+    """Return whether a fault's error stands, whatever an invalid section turns out to hold."""
+    keys = error.path[2:]  # within the entry
+    if context.nodes is None and keys and keys[0] in (*FAULT_SYNTAX, *TWIN_SIDES, "after"):
+        return False
+    return context.topology is not None or not any(domain in keys for domain in DOMAINS)
 
 
 def _read_nemesis(fields: Fields, context: _ParseContext) -> NemesisSpec | Literal["auto"] | None:

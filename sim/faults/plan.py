@@ -417,6 +417,9 @@ def _missing_fault_type_errors(value: Mapping[object, object]) -> list[FieldErro
     owners = _fault_types_by_option()
     others = [key for key in value if key not in (*_WINDOW, "optional", "every", "repeat")]
     unknown = [key for key in others if key not in owners]
+    if str(value.get("type")) in FAULT_SYNTAX:
+        hint = f"write {value['type']} as a key, with the fault's target as its value"
+        return [FieldError(dict(value), "an entry such as {at: 5s, crash: n1}", hint=hint)]
     if unknown:
         return [_unknown_fault_error(key, value[key]) for key in unknown]
     hint = "put the time and the fault in the same entry: {at: 5s, crash: n1}"

@@ -16,8 +16,10 @@ from splitbrain.sim.links.latency_syntax import LATENCY_FORMS, parse_latency
 from splitbrain.sim.links.playback import Playback, parse_playback
 from splitbrain.sim.units import (
     format_bandwidth,
+    format_duration,
     format_size,
     parse_bandwidth,
+    parse_duration,
     parse_probability,
     parse_size,
 )
@@ -202,6 +204,7 @@ def parse_link(value: object, base: LinkSpec | None = None) -> LinkSpec:
     fields = Fields(
         {"latency": value} if _is_bare_latency_value(value) else value, LINK_KEYS, "a link"
     )
+    fields.errors = [_with_jitter_hint(error, fields.value, base) for error in fields.errors]
     if base is None and "latency" not in fields.value and not fields.value.get("recording"):
         fields.read_required("latency", parse_latency, 'a latency such as "10ms"')
     given: dict[str, Any] = {
@@ -210,6 +213,38 @@ def parse_link(value: object, base: LinkSpec | None = None) -> LinkSpec:
         if key in fields.value
     }
     return fields.build_or_raise_errors(lambda: _build_link(given, base))
+
+
+def _with_jitter_hint(
+    error: FieldError, link: Mapping[object, object], base: LinkSpec | None
+) -> FieldError:
+    if error.path != ("jitter",):
+        return error
+    inherited = None if base is None else base.latency.to_value()
+    ranges = jitter_as_ranges(link.get("latency", inherited), link["jitter"])
+    choices = [f"`latency: {span}` for {meaning}" for span, meaning in ranges.items()]
+    fix = ", or ".join(choices) or "a range that includes it, such as `latency: 5ms..15ms`"
+    hint = f"jitter is part of the latency: write {fix}"
+    return FieldError(error.given, error.allowed, path=error.path, hint=hint)
+
+
+def jitter_as_ranges(latency: object, jitter: object) -> dict[str, str]:
+    """Return each range that a latency with jitter may mean, with that meaning in words.
+
+    For netem, jitter varies the latency in both directions. In a ``link`` fault, it only adds.
+    """
+    low, is_range, high = str(latency).partition("..")
+    try:
+        low_us, high_us = parse_duration(low), parse_duration(high if is_range else low)
+        jitter_us = parse_duration(jitter)
+    except FieldError:
+        return {}
+    highest = format_duration(high_us + jitter_us)
+    ranges = {}
+    if jitter_us <= low_us:
+        ranges[f"{format_duration(low_us - jitter_us)}..{highest}"] = f"{latency} ± {jitter}"
+    ranges[f"{format_duration(low_us)}..{highest}"] = f"{latency} plus up to {jitter}"
+    return ranges
 
 
 def _is_bare_latency_value(value: object) -> bool:

@@ -29,7 +29,7 @@ def refusal(attempt: str) -> str:
         ("nodes: 3", "nodes: given 3, allowed: the exercise's unchanged value, 5"),
         ("parameters: {noop: true}", "parameters: given {'noop': True}"),
         ("mistake: null", "allowed: the exercise's unchanged value, 'commits-old-terms'"),
-        ("faults: [{at: 1s, crsh: n1}]", "did you mean 'crash'?"),
+        ("faults: [{at: 1s, crsh: n1}]", "{at: 1s, crash: n1}"),
         ("faults: {at", "allowed: YAML"),
         ("- 1", "allowed: a mapping with faults"),
         ("", "allowed: a mapping with faults"),

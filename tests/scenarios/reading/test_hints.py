@@ -24,7 +24,7 @@ def only_hint(line):
 
 
 CRASH = "faults: [{at: 1s, crash: <>}]"
-FAULT = "faults: [{at: 1s, <>}]"
+FAULT = "faults: [<>]"
 
 
 @pytest.mark.parametrize(
@@ -41,10 +41,10 @@ FAULT = "faults: [{at: 1s, <>}]"
         ("faults: [{at: <>, crash: n1}]", "12", "12s"),
         ("faults: [{at: 1s, for: <>, crash: n1}]", "1.5", "1500ms"),
         ("faults: [{at: 1s, partition: <>}]", "n1, n2 | n3, n4", "[[n1, n2], [n3, n4]]"),
-        ("faults: [{at: 1s, link: n3, <>: 9ms}]", "latency", "delay"),
-        (FAULT, "isolate: [n4, n5]", "partition: {isolate: [n4, n5]}"),
-        (FAULT, "bridge: n4", "partition: {bridge: n4}"),
-        (FAULT, "drop: n4", "link: n4, loss: 1"),
+        (FAULT, "{at: 1s, link: n3, latency: 9ms}", "{at: 1s, link: n3, delay: 9ms}"),
+        (FAULT, "{at: 1s, isolate: [n4, n5]}", "{at: 1s, partition: {isolate: [n4, n5]}}"),
+        (FAULT, "{at: 1s, bridge: n4}", "{at: 1s, partition: {bridge: n4}}"),
+        (FAULT, "{at: 1s, drop: n4}", "{at: 1s, link: n4, loss: 1}"),
         ("traffic: {<>}", "timeout: 70ms", "client: {timeout: 70ms}"),
         ("traffic: {<>}", "backoff: {cap: 2s}", "client: {backoff: {cap: 2s}}"),
         ("<>", "latency: 7ms", "link: 7ms"),
@@ -54,7 +54,7 @@ FAULT = "faults: [{at: 1s, <>}]"
 def test_following_a_hint_gives_what_was_meant(line, written, meant):
     hint = only_hint(line.replace("<>", written))
     advice = r"(?:write|try|add a unit:|in brackets:|in quotes:|did you mean) (.*?)(?: for .*|\?)?"
-    suggestion = re.search(f"{advice}$", hint)[1]
+    suggestion = re.search(f"{advice}$", hint)[1].strip("`")
     assert read(line.replace("<>", suggestion)) == read(line.replace("<>", meant))
 
 

@@ -1,0 +1,183 @@
+"""The errors for a check that does not exist, which offer only checks that suit the protocol."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from functools import cached_property
+
+from splitbrain.scenarios.checks.activity_hints import activity_line, core_of_kinds
+from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
+from splitbrain.scenarios.checks.guarantees import MAIN_RULES, name_guarantee
+from splitbrain.scenarios.checks.registry import CHECKS
+from splitbrain.scenarios.checks.suitable import suitable_checks
+from splitbrain.scenarios.model import AUTO
+from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
+from splitbrain.scenarios.process.node_kinds import Kinds
+from splitbrain.scenarios.process.plugins import installed_plugins
+from splitbrain.sim.check.consistency_models import MODELS
+from splitbrain.sim.validation import FieldError
+
+# A list names the strongest model of each family, and only mentions the others.
+_STRONGEST_MODELS = {
+    "linearizable": "or a weaker model, such as sequential",
+    "strict-serializable": "or a weaker level, such as serializable",
+}
+# Many checks have these words, which do not say what a check is about.
+_QUALIFIERS = ("eventual", "eventually", "strong", "always", "all", "one", "per", "to", "no")
+# The words by which checks name a topic that is often guessed in other words.
+_TOPICS = {
+    "false": "accuracy",
+    "detected": "completeness",
+    "election": "leader",
+    "consistency": "linearizable",
+}
+_STEM_LENGTH = 6  # enough to match "delivery" with "delivered", and "atomicity" with "atomic"
+
+
+@dataclass(frozen=True)
+class CheckHints:
+    """Builds the errors of one scenario's ``checks``.
+
+    Attributes:
+        kinds: The scenario's protocols.
+        raw: The scenario's data.
+        duration_us: The length of the run, if it is known.
+    """
+
+    kinds: Kinds
+    raw: Mapping[str, object] = field(default_factory=dict)
+    duration_us: int | None = None
+
+    def unknown_check_error(self, name: object, entries: Sequence[object] = ()) -> FieldError:
+        """Build the error for an unknown name among the ``entries`` of ``checks``."""
+        if any(plugin.name == name for plugin in installed_plugins()):
+            return CHECKS.unknown(name, self._suitable, CHECKS.what)  # it is in the wrong group
+        meant = self._similar_checks(str(name))
+        hints = []
+        if meant:
+            hints.append(f"did you mean {' or '.join(map(repr, meant))}?")
+        if self._auto_hint:
+            hints.append(f"Or {self._auto_hint}" if meant else self._auto_hint)
+        hint = " ".join(hints)
+        if name == AUTO and len(entries) > 1 and hint:
+            hint = f"auto cannot be combined with other checks: remove it, or {self._auto_hint}"
+        if others := [other for other in map(_name_of, entries) if self.cannot_apply(other)]:
+            remark = f"{others[0]} is a check of other protocols, so remove it too"
+            hint = f"{hint} ({remark})" if hint else remark
+        return FieldError(name, self.allowed, hint=hint)
+
+    def unsuitable_check_error(self, name: str) -> FieldError:
+        """Build the error for an incomplete check that `cannot_apply`."""
+        hint = "; ".join(filter(None, ("this is a check of other protocols", self._auto_hint)))
+        return FieldError(name, self.allowed, hint=hint)
+
+    def not_a_list_error(self, value: object) -> FieldError:
+        """Build the error for a word in place of the list, such as ``all``."""
+        if value != AUTO:
+            error = self.unknown_check_error(value)
+            return FieldError(value, f"a list, each item {error.allowed}", hint=error.hint)
+        names = ", ".join(core.name for core in CORE_PROTOCOLS)
+        hint = f"auto knows the guarantees of the core protocols only ({names}), so list the checks"
+        return FieldError(value, f"a list, each item {self.allowed}", hint=hint)
+
+    def cannot_apply(self, name: object) -> bool:
+        """Return whether a bundled check is known to reach no verdict on the protocol."""
+        if not isinstance(name, str) or name not in BUNDLED_CHECKS or not self._is_bundled:
+            return False
+        return name not in self._suitable and "field" not in BUNDLED_CHECKS[name].parameters
+
+    def is_related(self, name: object) -> bool:
+        """Return whether a name shares a word with a suitable check."""
+        words = {word[:_STEM_LENGTH] for word in _words(name)} if isinstance(name, str) else set()
+        return any(word[:_STEM_LENGTH] in words for one in self._specific for word in _words(one))
+
+    @cached_property
+    def allowed(self) -> str:
+        """The suitable checks, in words."""
+        listed = [
+            _with_summary(name)
+            for name in self._specific
+            if name not in MODELS or name in _STRONGEST_MODELS
+        ]
+        listed += (plugin.name for plugin in CHECKS.plugins)
+        with_predicate = [name for name in self._suitable if name not in self._specific]
+        own = f"with your own predicate, {', '.join(with_predicate)}"
+        choices = f"{', '.join(listed)}; or, {own}" if listed else own
+        text = f"a check that suits {self.kinds}: {choices}"
+        if not self._is_bundled:
+            text += "; or another one, if the protocol has what it reads (docs/contracts.md)"
+        return text
+
+    @cached_property
+    def _suitable(self) -> list[str]:
+        return suitable_checks(self.kinds)
+
+    @property
+    def _specific(self) -> list[str]:
+        return [name for name in self._suitable if "that" not in CHECKS[name].parameters]
+
+    @property
+    def _is_bundled(self) -> bool:
+        modules = (cls.__module__ for cls in self.kinds.classes)
+        return all(module.startswith("splitbrain.protocols.") for module in modules)
+
+    @property
+    def _auto_hint(self) -> str:
+        core = core_of_kinds(self.kinds)
+        if core is None:
+            return ""
+        hint = "write `checks: auto` for the protocol's own guarantees"
+        needs = []
+        if core.activity_key and not {core.activity_key, "simpy"} & self.raw.keys():
+            hint += " and the activity that they need"
+            needs.append(f"`{activity_line(self.kinds, self.duration_us)}`")
+        parameters = self.raw.get("parameters") or {}
+        if core.registered == "rumor" and isinstance(parameters, Mapping) and "k" not in parameters:
+            needs.append("the parameter `k: null`, which keeps a rumor spreading")
+        return f"{hint}; with listed checks, add {' and '.join(needs)}" if needs else hint
+
+    def _similar_checks(self, given: str) -> list[str]:
+        """Return the check that a name misspells, or else those with such a rule or topic."""
+        from difflib import get_close_matches
+
+        installed = [plugin.name for plugin in CHECKS.plugins]
+        spellable = [*self._suitable, *installed] if self._is_bundled else CHECKS.names
+        words = _words(given)
+        if close := get_close_matches("-".join(words), spellable, n=1, cutoff=0.85):
+            return close
+        with_rule = [
+            name
+            for name in self._specific
+            if any(_words(rule.id) == words for rule in CHECKS[name].obligations)
+        ]
+        stems = _stems(words)
+        stems |= _stems([topic for word, topic in _TOPICS.items() if _stems([word]) & stems])
+        related = [name for name in self._specific if stems & _stems(_words(name))]
+        qualified = [name for name in self._specific if [name] == words[:1]]
+        own = [name for name in self._specific if CHECKS[name].contract is not None]
+        is_guess = given not in ("all", AUTO, "True", "False")
+        return (with_rule or qualified or related or (own if len(own) == 1 and is_guess else []))[
+            :3
+        ]
+
+
+def _with_summary(check: str) -> str:
+    """Name a check with its guarantee in a few words, so that the user can choose by meaning."""
+    summary = _STRONGEST_MODELS.get(check) or name_guarantee(check)
+    if _words(summary) == _words(check):
+        summary = " and ".join(MAIN_RULES.get(check, {}).values())
+    return f"{check} ({summary})" if summary else check
+
+
+def _name_of(entry: object) -> object:
+    return next(iter(entry), None) if isinstance(entry, Mapping) else entry
+
+
+def _words(name: str) -> list[str]:
+    return re.findall("[a-z0-9]+", name.lower())
+
+
+def _stems(words: Sequence[str]) -> set[str]:
+    return {word[:_STEM_LENGTH] for word in words if word not in _QUALIFIERS}
