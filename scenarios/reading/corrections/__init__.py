@@ -18,6 +18,7 @@ from typing import Any
 from splitbrain.scenarios.reading.corrections.check_entries import correct_checks
 from splitbrain.scenarios.reading.corrections.draft import Draft
 from splitbrain.scenarios.reading.corrections.fault_list import correct_faults
+from splitbrain.scenarios.reading.corrections.omissions import omission_remark
 from splitbrain.scenarios.reading.corrections.sections import correct_sections
 from splitbrain.sim.validation import FieldError
 
@@ -40,8 +41,9 @@ def with_corrections(
     correct_checks(draft)
     if not draft.corrections:
         return list(errors)
+    remaining: Sequence[FieldError] = ()
     try:
         read(draft.data)
     except FieldError as error:
-        return draft.report(error.errors)
-    return draft.report(())
+        remaining = error.errors
+    return draft.report(remaining, omission_remark(draft, remaining))

@@ -84,14 +84,20 @@ class Draft:
         self._errors.pop(error.path, None)
         self.corrections.append(Correction(error, shown))
 
-    def report(self, remaining: Sequence[FieldError]) -> list[FieldError]:
-        """Return the corrections and the draft's ``remaining`` errors, with the file's paths."""
+    def report(self, remaining: Sequence[FieldError], remark: str) -> list[FieldError]:
+        """Return the corrections and the draft's ``remaining`` errors, with the file's paths.
+
+        A ``remark`` on the whole scenario follows the last line that is shown.
+        """
+        last_shown = next((one.error for one in reversed(self.corrections) if one.shown), None)
         invalid = {error.path[:end] for error in remaining for end in range(len(error.path) + 1)}
         errors = []
         for error, shown in self.corrections:
             hint = error.hint
             if not invalid.isdisjoint(shown):
                 hint += ", and correct its other errors"
+            if remark and error is last_shown:
+                hint += f"; {remark}"
             errors.append(FieldError(error.given, error.allowed, path=error.path, hint=hint))
         for error in remaining:
             path = self.origin_of(error.path)

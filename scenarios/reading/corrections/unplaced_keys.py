@@ -3,16 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from contextlib import suppress
 from difflib import get_close_matches
 from typing import Any
 
 from splitbrain.protocols.spec import spec_of
-from splitbrain.scenarios.checks.activity_hints import activity_line
 from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.process.parameters import has_custom_parser, parameter_names
 from splitbrain.scenarios.reading.corrections.draft import Draft, Item
 from splitbrain.scenarios.reading.corrections.fault_entry import names_fault
+from splitbrain.scenarios.reading.corrections.omissions import draft_activity_line
 from splitbrain.scenarios.reading.corrections.settings import (
     default_detector,
     detector_keys,
@@ -20,10 +19,7 @@ from splitbrain.scenarios.reading.corrections.settings import (
     top_level_key,
 )
 from splitbrain.scenarios.reading.corrections.spelling import words_of
-from splitbrain.scenarios.reading.scalar_fields import parse_nodes
 from splitbrain.scenarios.reading.scenario import KEYS
-from splitbrain.sim.units import parse_duration
-from splitbrain.sim.validation import FieldError
 
 
 def nearest_place_hint(draft: Draft, item: Item) -> str:
@@ -67,12 +63,7 @@ def no_place_hint(draft: Draft, item: Item, *, lists_settings: bool) -> str:
 def _activity_hint(draft: Draft, kinds: Kinds) -> str:
     if kinds.serving:
         return "clients go under `traffic`, as in `traffic: {clients: 3}`"
-    duration_us = None
-    with suppress(FieldError):  # reported when the draft is parsed
-        kinds = kinds.with_nodes({"": parse_nodes(draft.data.get("nodes"))})
-    with suppress(FieldError):
-        duration_us = parse_duration(draft.data.get("duration"))
-    if activity := activity_line(kinds, duration_us):
+    if activity := draft_activity_line(draft, kinds):
         return f"`checks: auto` supplies its activity, or write `{activity}`"
     has_operations = any(spec_of(cls).operations for cls in kinds.classes)
     return "`workload` invokes its operations" if has_operations else ""

@@ -183,6 +183,21 @@ assertions:
     ]
 
 
+@pytest.mark.parametrize(
+    ("sections", "added"),
+    [
+        ({}, ["checks: auto"]),
+        ({"checks": ["linearizable"]}, ["traffic: {clients: 3, think: 100ms}"]),
+        ({"checks": ["linearizable"], "traffic": {"clients": 1}}, []),
+        ({"checks": "auto"}, []),
+        ({"protocol": "bully"}, []),
+    ],
+)
+def test_one_correction_says_what_the_run_would_lack_for_a_verdict(sections, added):
+    problems = fault_problems("{at: 1s, kill: n1}", "{at: 2s, kill: n2}", **sections)
+    assert re.findall("also add `(.*?)`", " ".join(one.hint for one in problems)) == added
+
+
 def test_invalid_nodes_hide_only_the_errors_of_targets():
     problems = fault_problems("{at: 1, crash: {random: 2}}", "{at: 1s, melt: n1}", nodes="five")
     assert [problem.field for problem in problems] == ["nodes", "faults[0].at", "faults[1].melt"]

@@ -9,7 +9,7 @@ from splitbrain.sim.validation import did_you_mean
 
 
 def read(line):
-    base = {"protocol": "raft", "nodes": "6", "duration": "20s"}
+    base = {"protocol": "raft", "nodes": "6", "duration": "20s", "checks": "[]"}
     base.pop(line.partition(":")[0], None)
     text = "".join(f"{key}: {value}\n" for key, value in base.items()) + line
     scenario = from_bytes(text.encode())
