@@ -12,6 +12,7 @@ from typing import Any
 import msgspec
 
 from splitbrain.scenarios.process.class_loading import protocols_named
+from splitbrain.views.plots.recorded_thresholds import recorded_thresholds
 from splitbrain.views.plots.shown_facts import ShownFacts
 from splitbrain.views.plots.single_run_results import RunView, thresholds_of
 from splitbrain.views.plots.suspicion_data import (
@@ -38,6 +39,12 @@ class SeriesCollector:
         self._header = header
         self._reader = ObservationReader(header)
         self._observations: list[tuple[int, TraceObservation]] = []  # with their events
+        self._thresholds = thresholds_of(header.get("parameters") or {})
+
+    def add_start(self, line: bytes) -> None:
+        """Note the thresholds of a node's detectors, unless the scenario already shows them."""
+        for name, threshold in recorded_thresholds(_decode(line)).items():
+            self._thresholds.setdefault(name, threshold)
 
     def add_lifecycle_event(self, t: int, node: str, kind: str) -> None:
         """Note a node's crash, recovery, pause, resumption, join or departure."""
@@ -82,7 +89,7 @@ class SeriesCollector:
             observations=tuple(one for n, one in self._observations if n not in undone_steps),
             lifecycle=(),
             faults=(),
-            thresholds=thresholds_of(self._header.get("parameters") or {}),
+            thresholds=self._thresholds,
         )
 
 

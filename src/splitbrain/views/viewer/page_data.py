@@ -214,6 +214,8 @@ class TraceScan:
             self._collector.operation(line, place)
         if event.kind in ("fault", "heal"):
             self._collector.fault(line, place)
+        elif event.kind == "start":
+            self._series.add_start(line)
         elif event.kind in LIFECYCLE_KINDS and event.node is not None:
             self._series.add_lifecycle_event(event.t, event.node, event.kind)
             self._collector.node_event(event.t, event.node, event.kind, event.cause)
