@@ -45,7 +45,7 @@ def test_file_with_the_name_of_a_protocol_is_not_taken_for_its_demo(interrupted_
 def test_two_phase_commit_keeps_its_scenario_and_names_the_demo(splitbrain, command):
     result = splitbrain(*command.split(), "two-phase-commit")
     assert "give 2pc" in result.stderr.splitlines()[0]
-    assert load("two-phase-commit").title in result.stdout
+    assert result.stdout.startswith("two-phase-commit")  # the demo is demo-two-phase-commit
 
 
 @pytest.mark.parametrize("words", ["2pc", "raft", "two-phase-commit --json"])
