@@ -4,8 +4,9 @@ A *gap* is a period in which clients had operations pending and none succeeded. 
 last success (or at the next invocation, if nothing was pending then) and ends at the next success
 or when the last operation ends. A gap counts as *unavailability* if it is longer than
 :data:`OUTAGE_LATENCY_FACTOR` times the typical latency: the median of the slowest operation type,
-before the first fault if there are enough samples. Gaps that start after the last invocation do not
-count: there, one lost message would look like an outage.
+before the first fault if there are enough samples, and without the operations that waited out a
+long gap. Gaps that start after the last invocation do not count: there, one lost message would look
+like an outage.
 
 Latencies cover successful operations only. A closed-loop client sends nothing while it waits, so
 its percentiles hide an outage that only a few operations waited for (Schroeder, Wierman and
@@ -22,6 +23,7 @@ from copy import copy
 from dataclasses import dataclass
 from itertools import pairwise
 from math import inf
+from statistics import median_low
 from typing import Any, Literal, NamedTuple, Protocol, TypeVar
 
 from splitbrain.protocols.client import Outcome
@@ -258,7 +260,7 @@ def find_outages(
     """
     gaps = gaps_between_successes(operations, end_us)
     if threshold_us is None:
-        threshold_us = _outage_threshold_us(operations, first_fault_us)
+        threshold_us = _outage_threshold_us(operations, gaps, first_fault_us)
     first_call_us = min((operation.invoked_us for operation in operations), default=0)
     last_call_us = max((operation.invoked_us for operation in operations), default=0)
     last_end_us = max((operation.end_us(end_us) for operation in operations), default=0)
@@ -294,18 +296,69 @@ def _idle_times_us(
     return tuple(idle_us)
 
 
-def _outage_threshold_us(operations: Sequence[ClientOperation], fault_us: int | None) -> int:
+def _outage_threshold_us(
+    operations: Sequence[ClientOperation], gaps: Sequence[Gap], fault_us: int | None
+) -> int:
     """Return how long a period without a successful operation must be to count as an outage.
 
-    A long fault raises the median of the whole run, and would hide the outage that it causes. So
-    the baseline is the time from the first success, which ends start-up, to the first fault.
-    Return 0 if no operation succeeded.
+    Suppose that a run's only ``cas`` waits 2 s for a majority, and all else takes 4 ms. It is then
+    the median of the slowest type, and would hide the outage that it waited for. So if the
+    operations that waited have at least doubled the threshold, it comes from the others.
     """
     served = [
         operation
         for operation in operations
         if operation.kind == "ok" and operation.completed_us is not None
     ]
+    threshold_us = _learned_threshold_us(served, fault_us)
+    undelayed = _without_delayed(served, gaps)
+    if 0 < len(undelayed) < len(served):
+        undelayed_threshold_us = _learned_threshold_us(undelayed, fault_us)
+        if 0 < 2 * undelayed_threshold_us <= threshold_us:
+            return undelayed_threshold_us
+    return threshold_us
+
+
+def _without_delayed(
+    served: Sequence[ClientOperation], gaps: Sequence[Gap]
+) -> list[ClientOperation]:
+    """Leave out the operations that were pending during an unusually long gap.
+
+    Gaps are compared rather than latencies, because an outage is one gap however many operations
+    wait for it. A type of operation that is pending in many long gaps is slow by nature, and stays.
+    """
+    lengths_us = [gap.length_us for gap in gaps]
+    latencies_us = [operation.latency_us for operation in served if operation.latency_us]
+    if not (lengths_us and latencies_us):
+        return list(served)
+    # Concurrent operations succeed in quick succession, so a gap may be shorter than any latency.
+    usual_us = max(median_low(lengths_us), min(latencies_us))
+    long_gaps = [gap for gap in gaps if gap.length_us > OUTAGE_LATENCY_FACTOR * usual_us]
+    ends_us = [gap.to_us for gap in long_gaps]
+
+    def first_long_gap(operation: ClientOperation) -> Gap | None:
+        index = bisect_right(ends_us, operation.invoked_us)
+        is_pending = index < len(long_gaps) and long_gaps[index].from_us < operation.end_us(0)
+        return long_gaps[index] if is_pending else None
+
+    waited_in = [first_long_gap(operation) for operation in served]
+    gaps_by_type: dict[str, set[Gap]] = {}
+    for operation, gap in zip(served, waited_in, strict=True):
+        if gap is not None:
+            gaps_by_type.setdefault(operation.name, set()).add(gap)
+    return [
+        operation
+        for operation, gap in zip(served, waited_in, strict=True)
+        if gap is None or len(gaps_by_type[operation.name]) >= MIN_LATENCY_SAMPLES
+    ]
+
+
+def _learned_threshold_us(served: Sequence[ClientOperation], fault_us: int | None) -> int:
+    """Derive the threshold from the latencies of successful operations; return 0 if there are none.
+
+    A long fault raises the median of the whole run, and would hide the outage that it causes. So
+    the baseline is the time from the first success, which ends start-up, to the first fault.
+    """
     ready_us = min((operation.end_us(0) for operation in served), default=0)
     whole_run = _latencies_by_type(served)
     baseline = _latencies_by_type(

@@ -163,6 +163,28 @@ def test_slowest_operation_type_sets_the_threshold() -> None:
     assert find_outages(rare, 1000).threshold_us == 50
 
 
+def test_the_only_operation_of_its_type_does_not_hide_the_outage_that_it_waited_for() -> None:
+    served = [*steady(0, 50), op(50, 2050, name="cas"), *steady(2060, 2090)]
+    found = find_outages(served, 3000, first_fault_us=0)
+    assert (found.threshold_us, found.windows) == (50, (Gap(50, 2050, 1),))
+
+
+def test_two_outages_do_not_hide_each_other() -> None:
+    served = [*steady(0, 50), op(50, 2050, name="cas"), op(2100, 3600, name="append")]
+    assert find_outages(served, 4000).windows == (Gap(50, 2050, 1), Gap(2100, 3600, 1))
+
+
+def test_a_majority_of_waiting_operations_does_not_hide_their_outage() -> None:
+    backlog = [op(100 + 10 * number, 2000 + number) for number in range(100)]
+    found = find_outages([*steady(0, 50), *backlog], 3000, first_fault_us=0)
+    assert found.windows == (Gap(100, 2000, 100),)
+
+
+def test_concurrent_operations_that_succeed_together_are_no_outage() -> None:
+    bursts = [op(at, at + 200 + client) for at in (0, 500) for client in range(3)]
+    assert find_outages(bursts, 1000).windows == ()
+
+
 def test_run_without_a_success_is_entirely_unavailable() -> None:
     found = find_outages([op(10, 20, "fail"), op(30, 60, "info")], 100)
     assert found.windows == (Gap(10, 60, 2),)
