@@ -3,12 +3,16 @@
 A path consists of keys and zero-based list indexes joined by dots (``faults.0.for``). A check can
 also be addressed by its id (``checks.strong-completeness.bound``). Only keys that are valid in a
 scenario file can be set. Both names of a protocol parameter address the same setting.
+
+A bare name such as ``timeout``, which is no key of a scenario, stands for the only parameter or
+link setting of that name. ``traffic`` is not searched: for Raft, ``timeout`` would then silently
+mean the client's.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from copy import deepcopy
 from difflib import get_close_matches
@@ -16,6 +20,7 @@ from typing import Any
 
 from splitbrain._runtime.parameters import key_aliases
 from splitbrain.scenarios.process.node_kinds import parse_kinds
+from splitbrain.scenarios.process.parameter_types import written_name
 from splitbrain.scenarios.process.parameters import has_custom_parser, parameter_names
 from splitbrain.scenarios.reading.scenario import KEYS
 from splitbrain.scenarios.reading.schema import NEMESIS_KEYS
@@ -68,9 +73,73 @@ def resolve_path(raw: Mapping[str, Any], dotted: str) -> Path:
 
 
 def without_alias(raw: Mapping[str, Any], dotted: str) -> str:
-    """Return a dotted path in which a protocol parameter is named after its field."""
+    """Return a full dotted path in which a protocol parameter is named after its field."""
+    with suppress(FieldError):  # whoever sets an ambiguous name reports it
+        dotted = full_path(raw, dotted)
     *parents, last = dotted.split(".")
     return ".".join([*parents, _aliases(raw, tuple(parents)).get(last, last)])
+
+
+def full_path(raw: Mapping[str, Any], name: str) -> str:
+    """Return the path that a bare name stands for, or else ``name`` itself.
+
+    Raises:
+        FieldError: If several settings have that name.
+    """
+    if "." in name or name in raw or name in KEYS:
+        return name
+    # Both names of a parameter give the same path, so they do not count as two settings.
+    paths = {without_alias(raw, path): path for path in _paths_ending_in(raw, name)}
+    if len(paths) > 1:
+        hint = f"write {' or '.join(paths.values())}"
+        raise FieldError(name, "a name that only one setting has", path=(name,), hint=hint)
+    return next(iter(paths.values()), name)
+
+
+def _paths_ending_in(raw: Mapping[str, Any], name: str) -> Iterator[str]:
+    """Yield the paths of the link settings and the parameters, at any depth, with this name."""
+    if name in LINK_KEYS:
+        yield f"link.{name}"
+    declared = _valid_keys(dict(raw), ("parameters",)) or ()
+    aliases = _aliases(raw, ("parameters",))
+    if name in declared or name in aliases or name in aliases.values():
+        yield f"parameters.{name}"
+    yield from _written_paths(raw.get("parameters"), "parameters", name)
+    if "detectors" in declared:
+        for detector, names in _detector_parameters(raw).items():
+            if name in names:
+                yield f"parameters.detectors.{detector}.{name}"
+
+
+def _written_paths(section: object, path: str, name: str) -> Iterator[str]:
+    if isinstance(section, Mapping):
+        for key, value in section.items():
+            if key == name and not path.endswith(".detectors"):  # those keys name detectors
+                yield f"{path}.{key}"
+            yield from _written_paths(value, f"{path}.{key}", name)
+
+
+def _detector_parameters(raw: Mapping[str, Any]) -> dict[str, list[str]]:
+    """Return the names of each failure detector's parameters, whether or not they are written."""
+    from splitbrain.protocols.detectors.catalogue import KINDS
+    from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
+
+    protocols = [kind.protocol for kind in parse_kinds(raw.get("protocol"))]
+    if len(protocols) != 1 or not issubclass(protocols[0].cls, PushHeartbeat):
+        return {}
+    parameters = raw.get("parameters")
+    written = parameters.get("detectors") if isinstance(parameters, Mapping) else None
+    # A user's subclass may have any default, which a bare name must not replace.
+    is_bundled = protocols[0].cls.__module__.startswith("splitbrain.protocols.")
+    default: Mapping[str, Any] = {"fixed": {}} if is_bundled else {}
+    detectors = written or protocols[0].defaults.get("detectors", default)
+    found = {}
+    for detector, options in detectors.items() if isinstance(detectors, Mapping) else ():
+        kind = str(options.get("use", detector) if isinstance(options, Mapping) else detector)
+        if kind in KINDS:
+            _, defaults = KINDS[kind]
+            found[detector] = [written_name(name) for name in defaults]
+    return found
 
 
 def _aliases(raw: Mapping[str, Any], path: Path) -> dict[str, str]:
@@ -106,6 +175,7 @@ def _locate(raw: Raw, dotted: str) -> tuple[Any, Path]:
     """
     container: Any = raw
     path: Path = ()
+    dotted = full_path(raw, dotted)
     # The keys of draw are themselves paths.
     max_splits = 1 if dotted.startswith("draw.") else -1
     *parents, last = dotted.split(".", max_splits)
@@ -139,6 +209,11 @@ def _resolve_segment(raw: Raw, container: Any, path: Path, step: str) -> str | i
         hint = f"write {indexed[1]}.{indexed[2]}"
         raise FieldError(step, "a list index after a dot", path=(*path, step), hint=hint)
     names = dict.fromkeys((*container, *known))
+    if path == ("parameters",):
+        nested_paths = [one for one in _paths_ending_in(raw, step) if one.startswith("parameters.")]
+        if nested_paths:
+            hint = f"write {' or '.join(dict.fromkeys(nested_paths))}"
+            raise FieldError(step, "a parameter of the protocol", path=(*path, step), hint=hint)
     if not path and (nested := _nested_setting(raw, step, names)):
         raise FieldError(
             step, "a key of a scenario", path=(step,), hint=f"did you mean {nested!r}?"
@@ -157,6 +232,9 @@ def _nested_setting(raw: Raw, name: str, top_level: Iterable[str]) -> str | None
         for section in ("link", "parameters")
         for key in _valid_keys(raw, (section,)) or ()
     }
+    if "detectors" in paths:
+        for detector, keys in _detector_parameters(raw).items():
+            paths |= {key: f"parameters.detectors.{detector}.{key}" for key in keys}
     candidates: dict[str, str | None] = {**paths, **dict.fromkeys(map(str, top_level))}
     closest = get_close_matches(name, candidates, n=1, cutoff=0.8)
     return candidates[closest[0]] if closest else None

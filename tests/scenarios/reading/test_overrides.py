@@ -157,12 +157,11 @@ def test_overrides_are_checked_by_the_loader() -> None:
 @pytest.mark.parametrize(
     ("path", "meant"),
     [
-        ("fanout", "parameters.fanout"),
         ("fanot", "parameters.fanout"),
-        ("loss", "link.loss"),
+        ("los", "link.loss"),
         ("fault", "faults"),
     ],
 )
-def test_a_setting_without_its_section_gets_a_suggestion(path: str, meant: str) -> None:
+def test_a_misspelled_setting_without_its_section_gets_a_suggestion(path: str, meant: str) -> None:
     with pytest.raises(ScenarioError, match=f"did you mean '{meant}'"):
         with_overrides({"protocol": "gossip"}, {path: 2})

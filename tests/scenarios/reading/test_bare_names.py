@@ -1,0 +1,57 @@
+"""A bare name stands for the only parameter or link setting that has it."""
+
+import pytest
+
+from splitbrain.scenarios.reading.errors import ScenarioError
+from splitbrain.scenarios.reading.overrides import with_overrides
+
+NAMESAKE = {"detectors": {"timeout": {"use": "fixed"}}}
+TWO_TIMEOUTS = {"detectors": {"fixed": {"timeout": "1s"}, "long": {"use": "fixed"}, "phi": {}}}
+
+
+@pytest.mark.parametrize(
+    ("protocol", "parameters", "name", "path"),
+    [
+        ("raft", {}, "loss", "link.loss"),
+        ("raft", {}, "election_timeout", "parameters.election_timeout"),
+        ("heartbeat", {}, "timeout", "parameters.detectors.fixed.timeout"),
+        ("phi-accrual", {}, "threshold", "parameters.detectors.phi.threshold"),
+        ("heartbeat", NAMESAKE, "timeout", "parameters.detectors.timeout.timeout"),
+        ("heartbeat", TWO_TIMEOUTS, "window", "parameters.detectors.phi.window"),
+    ],
+)
+def test_a_bare_name_sets_its_setting(protocol, parameters, name, path):
+    raw = {"protocol": protocol, "parameters": parameters}
+    assert with_overrides(raw, {name: 7}) == with_overrides(raw, {path: 7})
+
+
+def test_an_ambiguous_name_lists_its_paths():
+    paths = "parameters.detectors.fixed.timeout or parameters.detectors.long.timeout"
+    with pytest.raises(ScenarioError, match=paths):
+        with_overrides({"protocol": "heartbeat", "parameters": TWO_TIMEOUTS}, {"timeout": "2s"})
+
+
+def test_a_key_of_the_scenario_wins():
+    raw = {"protocol": "raft", "parameters": {"priority": {"nodes": 1}}}
+    assert with_overrides(raw, {"nodes": 7}) == {**raw, "nodes": 7}
+
+
+def test_the_clients_settings_are_not_searched():
+    raw = {"protocol": "raft", "traffic": {"client": {"timeout": "1s"}}}
+    with pytest.raises(ScenarioError, match="timeout"):
+        with_overrides(raw, {"timeout": "2s"})
+
+
+def test_a_bare_name_and_its_path_cannot_both_be_set():
+    with pytest.raises(ScenarioError, match=r"link\.loss"):
+        with_overrides({"protocol": "raft"}, {"loss": "1%", "link.loss": "2%"})
+
+
+def test_a_bare_name_replaces_a_drawn_value():
+    raw = {"protocol": "raft", "draw": {"link.loss": ["0%", "5%"]}}
+    assert with_overrides(raw, {"loss": "1%"})["draw"] is None
+
+
+def test_a_detectors_parameter_under_parameters_is_shown_its_path():
+    with pytest.raises(ScenarioError, match=r"write parameters\.detectors\.phi\.threshold"):
+        with_overrides({"protocol": "phi-accrual"}, {"parameters.threshold": 4})
