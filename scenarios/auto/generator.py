@@ -188,7 +188,7 @@ class AutoSettings:
             "recovery": pilot.recovery_us,
         }
         parts = [f"{name} {_roughly(us)}" for name, us in measured.items() if us]
-        return ", ".join(parts) or "no timers and no messages"
+        return ", ".join(parts) or "the minimum: no timer or message took any time"
 
     def _describe_leader(self) -> str:
         role = f"the node whose role is {self.pilot.leader_role}"
