@@ -138,6 +138,8 @@ class Scenario:
             a scenario that such a release stored with a run or a campaign.
         completion: What was assumed, if the file left out ``nodes``, ``duration`` or a check's
             bound, or has ``checks: auto``. Otherwise it is None.
+        takes_measures: Internal. Whether a run computes its ``measures`` as soon as it ends, before
+            the check ``recovers`` can extend it in place. A sweep sets it.
     """
 
     name: str
@@ -176,6 +178,7 @@ class Scenario:
     simpy: tuple[str, ...] = ()
     release: Release = CURRENT
     completion: Completion | None = field(default=None, repr=False, compare=False)
+    takes_measures: bool = field(default=False, kw_only=True, repr=False)
 
     @property
     def written(self) -> Mapping[str, Any]:

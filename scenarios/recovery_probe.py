@@ -155,6 +155,11 @@ class RecoveryProbe:
         self._is_valid = True
         self.is_cut_short = False  # whether an exception has left a listed check inconclusive
 
+    @property
+    def first(self) -> RunResult:
+        """The run that the probe extends, or extends a copy of."""
+        return self._first
+
     @classmethod
     def needed_by(cls, run: RunResult, probing: Probing) -> list[RecoveryProbe]:
         """Return the probes that a finished run needs: for a first success, and for a relapse."""

@@ -524,6 +524,8 @@ def _simulate_and_check(
     withdraw_if_log_was_dropped(result)
     result.situations = coverage_results(result)
     result.metrics = measure(result, _additional_runs(template, further, progress, work_us))
+    if scenario.takes_measures:
+        result.taken_measures = result.measures
     result.wall_s = wall_s
     return result
 

@@ -330,6 +330,7 @@ class RoleMonitor:
 
     def __init__(self, cluster: Cluster, optional: bool = False) -> None:
         self.events: list[LeaderEvent] = []
+        self.is_watching = False  # whether any node has a role that can be read
         self._ignored = suppress(Exception) if optional else nullcontext()
         self._leading: dict[str, _Leadership] = {}  # by node
         self._pending: dict[str, list[LeaderEvent]] = {}  # by node: those that await an fsync
@@ -337,6 +338,7 @@ class RoleMonitor:
             with self._ignored:
                 if not (optional and _caches(node.process)) and has_role(node.process, "role"):
                     add_after_step_callback(node, self._after_step)
+                    self.is_watching = True
 
         def note_stop(node: str, kind: str, event: int) -> None:
             if NODE_EVENTS.get(kind) not in STOPS:

@@ -86,7 +86,7 @@ def further_seeds(scenario: Scenario, seed: int) -> list[int]:
     return [other for other in scenario.seeds if other != seed]
 
 
-def _pair_records(run: RunResult, *, silent: bool = True) -> dict[str, list[PairRecord]]:
+def detector_records(run: RunResult, *, silent: bool = True) -> dict[str, list[PairRecord]]:
     """Return the checks' records, but with the outputs whose fsync is pending, as plots show."""
     has_pending = bool(run.unstored) and facts_of(run).has_pending
     return pair_records(run, silent=silent, stream=facts_of(run).stream if has_pending else None)
@@ -119,7 +119,7 @@ def _qos(run: RunResult) -> dict[str, Any]:
     rng = random.Random(f"bootstrap/{run.seed}")
     return {
         name: summarise_pooled_qos(records, rng=rng, by="target").to_json()
-        for name, records in _pair_records(run).items()
+        for name, records in detector_records(run).items()
         if records
     }
 
@@ -130,7 +130,7 @@ def _qos_over_seeds(run: RunResult, others: Iterable[RunResult] = ()) -> dict[st
     for seed_run in chain((run,), others):
         if not is_measurable(seed_run, OVER_SEEDS):
             continue
-        for name, records in _pair_records(seed_run).items():
+        for name, records in detector_records(seed_run).items():
             labelled = [replace(record, run=str(seed_run.seed)) for record in records]
             pooled.setdefault(name, []).extend(labelled)
     return {
@@ -150,7 +150,7 @@ def _qos_pairs(run: RunResult) -> dict[str, Any]:
             f"{record.monitor}→{record.target}": summarise_pooled_qos((record,)).to_json()
             for record in records
         }
-        for name, records in _pair_records(run).items()
+        for name, records in detector_records(run).items()
     }
 
 
@@ -160,7 +160,7 @@ def _false_suspicions(run: RunResult) -> dict[str, Any]:
     These are the mistakes of ``qos``, summed over all detectors.
     """
     mistakes_by_monitor: dict[str, Counter[str]] = {}
-    for record in chain.from_iterable(_pair_records(run, silent=False).values()):
+    for record in chain.from_iterable(detector_records(run, silent=False).values()):
         if mistakes := len(record.mistakes()):
             mistakes_by_monitor.setdefault(record.monitor, Counter())[record.target] += mistakes
     most_first = sorted(mistakes_by_monitor, key=lambda node: -mistakes_by_monitor[node].total())
@@ -221,7 +221,7 @@ def _operations(run: RunResult) -> dict[str, Any]:
     than the scenario's ``unavailable_after``. Administrative operations do not count as successes
     here. The default threshold is ten times the median latency of the slowest type of operation
     before the first fault. If too few operations succeeded by then, it comes from the whole run,
-    and a long fault can raise it; so set it if you compare such runs.
+    without the requests that waited out a long gap. Set it if you compare runs with few requests.
     """
     lifecycle = run.cluster.lifecycle
     counted = discount_client_pauses(operations_of(run), lifecycle, {*run.scenario.nodes})

@@ -60,8 +60,9 @@ def attach(cluster: Cluster, scenario: Scenario) -> dict[str, Any]:
     """Install the runtime monitors of the scenario's checks and return them by check name."""
     monitors: dict[str, Any] = {}
     is_measured = "elections" in scenario.metrics
-    # The timeline of a traced run names leaders too. Campaigns are spared the cost.
-    if (is_measured or cluster.recorder is not None) and not is_bundled(scenario):
+    # The timeline of a traced run and the measures name leaders too. Campaigns are spared the cost.
+    is_described = cluster.recorder is not None or scenario.takes_measures
+    if (is_measured or is_described) and not is_bundled(scenario):
         monitors[ROLE_MONITOR] = RoleMonitor(cluster, optional=not is_measured)
     if "gossip" in scenario.metrics:
         monitors[RUMOR_TRAFFIC] = RumorTraffic(cluster)

@@ -28,6 +28,7 @@ from splitbrain.scenarios.runs.fault_entries import (
     group_by_entry,
     with_idle_repetitions_optional,
 )
+from splitbrain.scenarios.runs.missing_attributes import refuse_attribute
 from splitbrain.scenarios.runs.unchecked_logs import unchecked_log_notes
 from splitbrain.sim.check.evidence import CHECKS_HOLD, Evidence, combine_results
 from splitbrain.sim.check.impossible_comparisons import impossible_comparisons
@@ -59,6 +60,9 @@ OPERATIONS_SUCCEED = Obligation("operations-succeed", "types of administrative o
 @dataclass(slots=True)
 class RunResult:
     """The outcome of running a scenario with one seed.
+
+    ``print(run)`` shows the report of ``splitbrain run``. It does not simulate anything again, so
+    `explain` may say more about a failure.
 
     Attributes:
         scenario: The scenario that was run, with the configuration that the seed drew.
@@ -94,6 +98,7 @@ class RunResult:
         recovery_notes: Internal. What the check ``recovers`` adds to ``notes``.
         setup_warnings: Internal. The warnings on the scenario's settings that the report shows.
         ignores_late_arrivals: Internal. Whether deadlines do not wait for all delayed messages.
+        taken_measures: Internal. The ``measures``, if they were computed when the run ended.
         on: The runtime that was used: ``"simulator"`` or ``"grpc"``.
     """
 
@@ -123,6 +128,7 @@ class RunResult:
     recovery_notes: tuple[str, ...] = field(default=(), kw_only=True, repr=False)
     setup_warnings: tuple[str, ...] = field(default=(), kw_only=True, repr=False)
     ignores_late_arrivals: bool = field(default=False, kw_only=True, repr=False)
+    taken_measures: dict[str, float] | None = field(default=None, kw_only=True, repr=False)
 
     on: ClassVar[str] = "simulator"
 
@@ -237,6 +243,20 @@ class RunResult:
         from splitbrain.report.run_timeline import timeline
 
         return timeline(self)
+
+    @property
+    def measures(self) -> dict[str, float]:
+        """The numbers that sum up the run, such as ``detection_time_s``. Times are in seconds.
+
+        They follow from what the protocol did, so the scenario need not list any ``metrics``. If
+        your protocol shows its leader only by a field ``role``, the measures of leaders need a
+        trace or a sweep.
+        """
+        from splitbrain.scenarios.checks.run_measures import measures_of
+
+        # Like the metrics, they leave out the time by which the check `recovers` extended the run.
+        run: RunResult = self if self.probe is None else self.probe.first
+        return measures_of(run) if run.taken_measures is None else dict(run.taken_measures)
 
     @property
     def fault_records(self) -> list[FaultRecord]:
@@ -394,6 +414,20 @@ class RunResult:
         from splitbrain.views.notebook import run_html
 
         return run_html(self)
+
+    if not TYPE_CHECKING:  # type checkers must still reject a wrong attribute
+
+        def __getattr__(self, name: str) -> Any:
+            advice = "its numbers are in the dict run.measures, and sb.plot(run) draws it"
+            return refuse_attribute(self, name, advice)
+
+    def __str__(self) -> str:
+        """Return the report of ``splitbrain run``, without colours."""
+        from click import unstyle
+
+        from splitbrain.report.run_brief import report_without_reruns
+
+        return unstyle(report_without_reruns(self))
 
     def __repr__(self) -> str:
         """Summarize the run in one line; the default dataclass repr would be far too long."""

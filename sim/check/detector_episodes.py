@@ -81,7 +81,7 @@ def extract_qos_samples(record: PairRecord) -> Observations:
     tally = _Tally()
     for stretch in record.both_up_intervals():
         _tally_stretch(tally, record, stretch, changes, mistakes)
-    detections = _measure_detection_times(record, changes)
+    detections = measure_detection_times(record, changes)
     return Observations(
         observed_us=sum(piece.length_us for piece in tally.pieces),
         suspected_us=sum(piece.suspected_us for piece in tally.pieces),
@@ -216,7 +216,7 @@ class _Detections:
     interrupted: int = 0
 
 
-def _measure_detection_times(record: PairRecord, changes: list[Change]) -> _Detections:
+def measure_detection_times(record: PairRecord, changes: list[Change]) -> _Detections:
     """Measure how long the monitor took to detect each crash of the monitored node."""
     detections = _Detections()
     for crash_us, recovery_us in record.target_downtimes():

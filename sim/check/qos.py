@@ -55,7 +55,11 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, fields
 from typing import Literal, TypeAlias
 
-from splitbrain.sim.check.detector_episodes import Observations, extract_qos_samples
+from splitbrain.sim.check.detector_episodes import (
+    Observations,
+    extract_qos_samples,
+    measure_detection_times,
+)
 from splitbrain.sim.check.stats import (
     Interval,
     bootstrap_interval,
@@ -167,9 +171,7 @@ def summarise_pooled_qos(
     units = _samples_by_independent_group(records, by)
     pairs = [pair for unit in units for pair in unit]
     estimator = _Estimator(units, level, rng, may_batch=by == "pair")
-    # An orphan is a crashed target without a correct monitor; count only crashes in the window.
-    orphans = sum(orphan.crash_us >= orphan.records[0].start_us for orphan in find_orphans(records))
-    undetected = sum(len(pair.undetected_us) for pair in pairs) + orphans
+    undetected = sum(len(pair.undetected_us) for pair in pairs) + _count_orphans(records)
     interrupted = sum(pair.interrupted for pair in pairs)
     open_mistakes = sum(pair.open_mistakes for pair in pairs)
     open_recoveries = sum(pair.open_recoveries for pair in pairs)
@@ -193,6 +195,30 @@ def summarise_pooled_qos(
         inherited_us=sum(pair.suspected_us - sum(pair.mistakes_us) for pair in pairs),
         interrupted=interrupted,
     )
+
+
+def count_detections_and_mistakes(records: Sequence[PairRecord]) -> dict[str, float | None]:
+    """Return the mean ``t_d``, ``undetected`` and ``mistakes`` of `summarise_pooled_qos`.
+
+    That takes a fraction of the time, since it needs no other samples and no intervals.
+    """
+    detected_us: list[int] = []
+    undetected = _count_orphans(records)
+    mistakes = 0
+    for record in records:
+        if record.crash_us is not None or record.downs:
+            detections = measure_detection_times(record, record.suspicion_changes())
+            detected_us += detections.detected_us
+            undetected += len(detections.undetected_us)
+        if record.transitions:
+            mistakes += len(record.mistakes())
+    mean_us = sum(detected_us) / len(detected_us) if detected_us else None
+    return {"t_d": mean_us, "undetected": undetected, "mistakes": mistakes}
+
+
+def _count_orphans(records: Sequence[PairRecord]) -> int:
+    """Count the targets that crashed within the window and have no correct monitor."""
+    return sum(orphan.crash_us >= orphan.records[0].start_us for orphan in find_orphans(records))
 
 
 def _samples_by_independent_group(

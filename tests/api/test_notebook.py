@@ -133,7 +133,7 @@ def test_a_sweep_shows_a_row_for_each_setting_and_a_figure() -> None:
     found = sweep("heartbeat-lossy", {"link.loss": ["1%", "20%"]}, seeds=2, nodes=6)
     shown = Reader(found._repr_html_())
     assert shown.tags.count("tr") == 3  # the head, and two settings
-    assert "20%" in shown.words and "qos.quick.t_d, s" in shown.words
+    assert "20%" in shown.words and "time to detect a crash" in shown.words
     assert [row["seed"] for row in found.rows] == [1, 2, 1, 2]
     png, size = plot(found)._repr_png_()
     assert png.startswith(b"\x89PNG") and size == {"width": 750}

@@ -68,7 +68,7 @@ def test_a_campaign_is_plotted_as_a_cdf(splitbrain: Splitbrain, watched: Path) -
     done = splitbrain("plot", "many", "--metric", "qos.fixed.t_d")
     assert (done.exit_code, done.stdout.strip()) == (0, "many/cdf.svg")
     text = Path("many/cdf.svg").read_text()
-    assert "qos.fixed.t_d, s" in text and "3 seeds" in text
+    assert "time to detect a crash (s)" in text and "3 seeds" in text
 
 
 @pytest.mark.slow

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import csv
 import json
 import os
 import shlex
@@ -52,7 +53,7 @@ def test_the_command_draws_error_bars(scenario: Path, tmp_path: Path) -> None:
         assert done.exit_code == 0, done.output
     assert drawn[0].read_bytes() == drawn[1].read_bytes()
     text = drawn[0].read_text()
-    for shown in ("qos.timeout.t_d, s", "link.loss", "10%", "scenario swept · 3 seeds"):
+    for shown in ("time to detect a crash (s)", "link.loss", "10%", "scenario swept · 3 seeds"):
         assert f"<!-- {shown}" in text, shown
 
 
@@ -161,13 +162,13 @@ def test_resuming_with_another_metric_repeats_only_the_runs_that_lack_it(
         options = ("--set", "metrics=[]", "--workers", 1, "--out", tmp_path / "out", "--resume")
         return invoke(scenario, *options, "--metric", metric, *more)
 
-    assert "n=3" in resumed("qos.t_d").stdout
+    assert "3 ok" in resumed("qos.t_d").stdout
     stopped = resumed("bandwidth.bytes_per_node_s", "--time", "1us")
-    assert "repeating 3 stored runs" in stopped.stderr and "n=1" in stopped.stdout
+    assert "repeating 3 stored runs" in stopped.stderr and "1 ok" in stopped.stdout
     unharmed = resumed("qos.t_d")
-    assert "n=3" in unharmed.stdout and "repeating" not in unharmed.stderr
+    assert "3 ok" in unharmed.stdout and "repeating" not in unharmed.stderr
     finished = resumed("bandwidth.bytes_per_node_s")
-    assert "repeating 2 stored runs" in finished.stderr and "n=3" in finished.stdout
+    assert "repeating 2 stored runs" in finished.stderr and "3 ok" in finished.stdout
 
 
 @pytest.mark.parametrize(
@@ -185,12 +186,54 @@ def test_a_path_that_only_the_first_run_lacks_gets_a_note(scenario: Path) -> Non
     vary = "faults=[],[{at: 20s, crash: n3}]"
     done = invoke(scenario, "--vary", vary, "--num-seeds", 1, "--metric", "qos.t_d", "--workers", 1)
     assert done.stderr.index("first run lacks the metric qos.t_d") < done.stderr.index("2 of 2")
-    assert "n=1" in done.stdout
+    assert "–" in done.stdout
 
 
-def test_a_sweep_without_metrics_says_how_to_get_some(scenario: Path) -> None:
-    done = invoke(scenario, "--set", "metrics=[]", "--num-seeds", 1, "--workers", 1)
-    assert "--set 'metrics=[NAME]'" in done.stderr
+@pytest.mark.slow
+def test_a_sweep_without_metrics_prints_plots_and_exports_its_measures(
+    scenario: Path, tmp_path: Path
+) -> None:
+    pytest.importorskip("matplotlib")
+    options = ("--set", "metrics=[]", "--set", "link=10ms", "--set", "first_beat=0s")
+    options += ("--vary", "timeout=2500ms,4s", "--num-seeds", "1", "--workers", "1")
+    done = invoke(scenario, *options, "--csv", tmp_path / "runs.csv")
+    assert done.exit_code == 0, done.output
+    # The last heartbeat leaves at 19 s and takes 10 ms, and the crash is at 20 s.
+    assert [line.split()[:2] for line in done.stdout.splitlines() if line.endswith("1 ok")] == [
+        ["2500ms", "1.51"],
+        ["4s", "3.01"],
+    ]
+    assert "faults: n3 crashes at 20s" in done.stdout and "evaluated" not in done.stdout
+    assert "--num-seeds 10" in done.stderr and "--set 'faults=[]'" in done.stderr
+    assert Path(done.stderr.partition("plot: ")[2].strip()).read_bytes().startswith(b"\x89PNG")
+    with (tmp_path / "runs.csv").open(encoding="utf-8-sig", newline="") as file:
+        rows = [(row["timeout_s"], row["detection_time_s"]) for row in csv.DictReader(file)]
+    assert rows == [("2.5", "1.51"), ("4.0", "3.01")]
+
+
+def test_csv_replaces_its_own_file_but_not_a_users(scenario: Path, tmp_path: Path) -> None:
+    path = tmp_path / "runs.csv"
+    for seeds in (1, 2):
+        assert invoke(scenario, "--num-seeds", seeds, "--workers", 1, "--csv", path).exit_code == 0
+    assert len(path.read_bytes().splitlines()) == 3
+    path.write_text("mine")
+    done = invoke(scenario, "--csv", path)
+    assert (done.exit_code, path.read_text()) == (2, "mine")
+    assert "of 3 runs" not in done.stderr
+
+
+@pytest.mark.slow
+def test_a_default_plot_that_cannot_be_written_keeps_the_exit_code(
+    scenario: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("SPLITBRAIN_RUNS", str(scenario))  # a file, not a folder
+    done = invoke(scenario, "--vary", "nodes=3,4", "--num-seeds", 1, "--workers", 1)
+    assert done.exit_code == 0 and "no plot: " in done.stderr
+
+
+def test_a_range_of_nodes_is_advised_as_a_list(scenario: Path) -> None:
+    done = invoke(scenario, "--vary", "nodes=3..7")
+    assert done.exit_code == 2 and "write nodes=3,4,5,6,7" in done.stderr
 
 
 @pytest.mark.parametrize(

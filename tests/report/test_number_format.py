@@ -7,7 +7,6 @@ import pytest
 from splitbrain.report.number_format import (
     duration,
     interval_of,
-    label_with_unit,
     probability,
     statistic,
     unit_of,
@@ -65,7 +64,6 @@ def test_times_are_shown_in_seconds() -> None:
     assert unit_of("operations.latency_us.p99") == (1e-6, "s")
     assert unit_of("gossip.r1.coverage.0.5") == (1e-6, "s")
     assert unit_of("qos.phi.p_a") == (1.0, "")
-    assert label_with_unit("qos.phi.t_d") == "qos.phi.t_d, s"
 
 
 def test_large_statistics_have_no_exponent():

@@ -9,6 +9,7 @@ from typing import Any
 
 from splitbrain._api.verdicts import CheckedResult
 from splitbrain._user_warnings import warn_user
+from splitbrain.search.campaign.sweep_metrics import choose_shown
 from splitbrain.search.campaign.sweep_table import points
 from splitbrain.search.campaign.tally import Tally
 from splitbrain.sim.check.result import Result
@@ -21,7 +22,7 @@ class BatchResult(CheckedResult):
 
     Attributes:
         many: The per-run data in the form that `plot` reads.
-        metrics: The paths of the metrics that tables and plots show.
+        metrics: The metrics that were asked for, or else the main ones of those the scenario lists.
         summary: Aggregate statistics, as ``splitbrain fuzz`` or ``splitbrain sweep`` prints
             them with ``--json``.
         complete: False if a limit on time or failures stopped the batch before all runs were done.
@@ -38,7 +39,8 @@ class BatchResult(CheckedResult):
     def rows(self) -> tuple[dict[str, Any], ...]:
         """One dict per run: ``settings``, ``seed``, ``verdict``, ``why`` and ``metrics``.
 
-        Times are in µs. The verdict is ``"error"`` if the run raised an exception or hung.
+        Times are in µs. The verdict is ``"error"`` if the run raised an exception or hung. A
+        sweep's rows also have ``measures``, whose times are in seconds.
         """
         return self.many.rows
 
@@ -71,9 +73,11 @@ class BatchResult(CheckedResult):
     def _repr_html_(self) -> str:
         from splitbrain.views.notebook import campaign_html, sweep_html
 
-        if self.many.what == "campaign":
+        many = self.many
+        if many.what == "campaign":
             return campaign_html(self.summary)
-        return sweep_html(self.many.name, points(self.many, self.rows, self.metrics), self.metrics)
+        shown = choose_shown(self.rows, many.metrics)
+        return sweep_html(many.name, points(many, self.rows, shown), shown, many.seeds, many.faults)
 
 
 Runs = BatchResult

@@ -35,6 +35,7 @@ from splitbrain.views.plots.registry import (
 )
 from splitbrain.views.plots.single_run_results import RunView, view
 from splitbrain.views.plots.style import draw_in_user_style, plot_style, quantize_png, save
+from splitbrain.views.plots.sweep_figure import slide_style
 from splitbrain.views.plots.tuning import tuning_figure
 
 if TYPE_CHECKING:
@@ -97,7 +98,7 @@ def plot(
         pairs: For a plot of a failure detector's suspicions, the node pairs to show, each as
             ``"MONITOR:TARGET"``.
         only: A filter for the messages to show, such as ``"type=RequestVote"``.
-        metrics: The metrics to show for a campaign or a sweep.
+        metrics: The metrics to show for a campaign or a sweep, or the measures of a sweep.
         seed: The seed to use with a scenario. Defaults to its first.
         out: A file to write: ``.svg``, ``.png`` or ``.pdf``.
         size: The width and height in inches.
@@ -161,7 +162,7 @@ def figure(
         pairs: For a plot of a failure detector's suspicions, the node pairs to show, each as
             ``"MONITOR:TARGET"``.
         only: A filter for the messages to show, such as ``"type=RequestVote"``.
-        metrics: The metrics to show for a campaign or a sweep.
+        metrics: The metrics to show for a campaign or a sweep, or the measures of a sweep.
         seed: The seed to use with a scenario. Defaults to its first.
         size: The width and height of a new figure in inches.
         dpi: The resolution of a new figure in dots per inch.
@@ -198,7 +199,7 @@ class PlotJob(NamedTuple):
 
     def draw(self, path: Path) -> Path:
         """Save the plot in splitbrain's style."""
-        with plot_style():
+        with slide_style() if self.kind == "sweep" else plot_style():
             return save(self.figure(), path)
 
 
@@ -219,9 +220,12 @@ def plan_plot(
         if isinstance(source, Tuning):
             return PlotJob("tuning", partial(tuning_figure, source), Path("tuning.svg"))
         return PlotJob("crash-map", partial(crash_map_figure, source), Path("crash-map.svg"))
+    metrics = [metrics] if isinstance(metrics, str) else metrics
     if isinstance(source, BatchResult):
         reject_scenario_options(source, seed, overrides)
-        many, metrics, folder = source.many, metrics or source.metrics, Path()
+        many, folder = source.many, Path()
+        if many.what == "campaign":  # a sweep shows its measures unless it was asked for others
+            metrics = metrics or source.metrics
     elif isinstance(source, str | Path) and is_multi_run_folder(Path(source)):
         many, folder = read_multi_run_folder(Path(source)), Path(source)
     elif kind in MULTI_RUN_KINDS:

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 from time import monotonic
-from typing import Any
+from typing import TYPE_CHECKING, Any
+
+from click import unstyle
 
 from splitbrain._api.argument_validation import (
     Seeds,
@@ -25,21 +27,28 @@ from splitbrain._api.importable_names import (
 )
 from splitbrain._api.loading import load
 from splitbrain._api.multi_run_results import BatchResult
+from splitbrain._api.plots import PlotResult, plot
 from splitbrain._runtime.text import pluralize
-from splitbrain.scenarios.model import Scenario
+from splitbrain.report.assumptions import completion_lines
+from splitbrain.report.many_runs import overall_doubt
+from splitbrain.scenarios.model import Completion, Scenario
 from splitbrain.scenarios.reading.overrides import with_overrides
+from splitbrain.scenarios.runs.missing_attributes import refuse_attribute
 from splitbrain.scenarios.runs.run_directory import check_writable
 from splitbrain.search.campaign.job_runner import SEED_S
 from splitbrain.search.campaign.seed_warnings import reissue
-from splitbrain.search.campaign.sweep import Sweep, run_sweep, sweep_of
-from splitbrain.search.campaign.sweep_metrics import families_of, stored_families
-from splitbrain.search.campaign.sweep_store import Store, write_chosen_metrics
-from splitbrain.search.campaign.sweep_table import (
+from splitbrain.search.campaign.sweep import Sweep, Vary, run_sweep, sweep_of
+from splitbrain.search.campaign.sweep_metrics import (
     choose_metrics,
+    choose_shown,
+    families_of,
     missing_metric_notes,
-    points,
-    to_json,
+    stored_families,
 )
+from splitbrain.search.campaign.sweep_records import records
+from splitbrain.search.campaign.sweep_store import Store, write_chosen_metrics
+from splitbrain.search.campaign.sweep_table import points, to_json
+from splitbrain.search.campaign.sweep_text import summary_lines
 from splitbrain.search.campaign.tally import Tally
 from splitbrain.sim.check.result import Result
 from splitbrain.views.plots.campaign_and_sweep_results import ManyRuns
@@ -49,19 +58,57 @@ from splitbrain.views.plots.campaign_and_sweep_results import ManyRuns
 class SweepResult(BatchResult):
     """The result of `sweep`, with the attributes of `BatchResult`.
 
-    ``summary["points"]`` has one entry per combination of settings, with its verdict counts and
-    each metric's mean and 95 % confidence interval.
+    ``print(result)`` shows the table of ``splitbrain sweep``, and ``result.plot()`` its plot.
+
+    ``pandas.DataFrame(result)`` has one row per run, because the result iterates as flat dicts with
+    ``seed``, ``verdict``, each setting, and each measure or metric. Times are in seconds. A setting
+    whose values are text such as ``"2s"`` or ``"5%"`` also comes as a number, under its name with
+    ``_s`` or ``_share``.
+
+    ``summary["points"]`` has one entry per combination of settings, with its verdict counts, and
+    the mean and 95 % confidence interval of its ``measures`` and ``metrics``.
     """
+
+    _completion: Completion | None = field(default=None, kw_only=True, compare=False)
 
     @property
     def verdict(self) -> Result:
         """The worst verdict of all runs; `Unknown` instead of `Ok` if the sweep stopped early."""
         return Tally(self.rows).verdict(stopped_early=not self.complete)
 
+    def plot(self, kind: str | None = None, **options: Any) -> PlotResult:
+        """Plot the measures against the first setting. The arguments are those of `plot`."""
+        return plot(self, kind, **options)
+
+    def __iter__(self) -> Iterator[dict[str, Any]]:
+        return records(self.rows, choose_shown(self.rows, self.many.metrics))
+
+    def __str__(self) -> str:
+        return unstyle("\n".join(report_lines(self)))
+
+    if not TYPE_CHECKING:  # type checkers must still reject a wrong attribute
+
+        def __getattr__(self, name: str) -> Any:
+            advice = (
+                "pandas.DataFrame(result) has a row for each run, print(result) shows the means, "
+                "and result.plot() draws them"
+            )
+            return refuse_attribute(self, name, advice)
+
+
+def report_lines(result: SweepResult) -> Iterator[str]:
+    """Yield a sweep's table, whatever makes its verdict inconclusive, and what was assumed."""
+    many = result.many
+    shown = choose_shown(many.rows, many.metrics)
+    found = points(many, many.rows, shown)
+    yield from summary_lines(many.name, many.seeds, many.faults, found, shown)
+    yield from overall_doubt(result.summary)
+    yield from completion_lines(result._completion)
+
 
 def sweep(
     wanted: str | Path | Mapping[str, Any] | Scenario,
-    vary: Mapping[str, Sequence[Any]],
+    vary: Mapping[str, Sequence[Any]] | None = None,
     seeds: Seeds = 10,
     *,
     metrics: Sequence[str] = (),
@@ -76,10 +123,12 @@ def sweep(
 
     Args:
         wanted: The scenario, in any form that `load` accepts.
-        vary: The values to try for each dotted path of the scenario.
+        vary: The values to try for each setting. A setting is a dotted path of the scenario, or the
+            bare name of a parameter or a link setting. It is required.
         seeds: A count N for seeds 1 to N, or the seeds themselves.
-        metrics: Metrics to summarize, such as ``"qos.phi.t_d"``. They are computed even if the
-            scenario does not list them. Defaults to the main ones of the scenario's metrics.
+        metrics: What to show: measures such as ``"detection_time_s"``, families such as
+            ``"elections"``, or paths such as ``"qos.phi.t_d"``. They are computed even if the
+            scenario does not list them. Defaults to the main measures.
         workers: The number of processes, or ``"auto"`` for one per core.
         time: A wall-clock limit: seconds, or a string like ``"10m"``. It is checked whenever a run
             ends.
@@ -103,7 +152,8 @@ def sweep(
     """
     if resume and out is None:
         raise ArgumentError("resume=True needs out, the folder of the sweep to continue")
-    settings = [(path, tuple(map(with_references, values))) for path, values in vary.items()]
+    metrics = [metrics] if isinstance(metrics, str) else metrics
+    settings = _settings(vary, changes)
     plan = sweep_of(load(wanted, **changes), settings, seed_list(seeds))
     for index in range(0, len(plan), len(plan.seeds)):
         raw = with_overrides(plan.raw, plan.job(index).settings)
@@ -121,6 +171,26 @@ def sweep(
     result = runner.result(metrics)
     reissue(result.warnings)
     return result
+
+
+def _settings(vary: object, changes: Mapping[str, Any]) -> list[Vary]:
+    """Convert ``vary`` to plain data. ``changes`` may hold lists that were meant to be varied."""
+    if not isinstance(vary, Mapping):
+        lists = {
+            name: one for name, one in changes.items() if isinstance(one, list | tuple | range)
+        }
+        example = {name.replace("__", "."): one for name, one in lists.items()} or {"nodes": [3, 5]}
+        raise ArgumentError(
+            f"vary: expected a dict of settings and their values, got {vary!r}; "
+            f"write sb.sweep(scenario, {example!r})"
+        )
+    settings = []
+    for path, given in vary.items():
+        values = given.tolist() if hasattr(given, "tolist") else given  # NumPy's or pandas' numbers
+        if not isinstance(values, Iterable):
+            raise ArgumentError(f"vary[{path!r}]: expected a list of values, got {given!r}")
+        settings.append((path, tuple(map(with_references, values))))
+    return settings
 
 
 class _TimeLimitReached(Exception):
@@ -203,8 +273,15 @@ class SweepRunner:
         chosen = tuple(choose_metrics(rows, metrics))
         if metrics and rows and self.folder is not None:
             write_chosen_metrics(self.folder, chosen)
-        many = ManyRuns("sweep", plan.name, plan.digest, plan.seeds, rows, plan.vary)
+        asked = chosen if metrics else ()
+        many = ManyRuns(
+            "sweep", plan.name, plan.digest, plan.seeds, rows, plan.vary, asked, plan.faults
+        )
         complete = len(rows) == len(plan)
         totals = Tally(rows).to_json(stopped_early=not complete)
-        summary = {**to_json(plan, points(plan, rows, chosen)), **totals}
-        return SweepResult(many, chosen, summary, complete, self.folder)
+        summary = {**to_json(plan, points(plan, rows, chosen), rows), **totals}
+        if plan.completion is not None:
+            summary |= plan.completion.to_json()
+        return SweepResult(
+            many, chosen, summary, complete, self.folder, _completion=plan.completion
+        )

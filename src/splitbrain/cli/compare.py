@@ -116,7 +116,7 @@ def _lines(found: Comparison, seeds: int, runs: int) -> Iterator[str]:
     first = ["verdict", *verdicts, "same" if found.same_verdicts else "DIFFERENT"]
     rows = [
         [
-            row.name,
+            row.words,
             _format_sample(row, row.simulated),
             _format_sample(row, row.real),
             explain_row(row),

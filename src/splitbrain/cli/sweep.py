@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import sys
+import textwrap
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import click
 
@@ -27,21 +28,28 @@ from splitbrain.cli.progress import end_status, status
 from splitbrain.cli.seed_options import seeds_option
 from splitbrain.cli.seed_runner import seed_time_option
 
+if TYPE_CHECKING:
+    from splitbrain._api.sweeps import SweepResult
+    from splitbrain.search.campaign.sweep import Sweep
+
 
 @with_examples(
-    "splitbrain sweep phi-vs-fixed-jitter --vary link.loss=0%,1%,5% --num-seeds 20",
-    "splitbrain sweep raft-split-brain --vary nodes=3,5,7 --metric operations.latency_us.p99",
-    "splitbrain sweep my-scenario.yaml --vary link.latency=5ms,50ms -o sweep --plot sweep.svg",
+    "splitbrain sweep raft --vary nodes=3,5,9 --num-seeds 10",
+    "splitbrain sweep heartbeat --vary timeout=2s,3s,4s --vary loss=0%,10% --csv runs.csv",
+    "splitbrain sweep raft --vary nodes=3,5,7 --metric elections --plot elections.svg",
     "splitbrain sweep my-scenario.yaml --vary link.latency=5ms,50ms --out sweep --resume",
-    common_options=("--vary", "--num-seeds", "--metric", "--set", "--out", "--plot", "--json"),
+    common_options=(
+        *("--vary", "--num-seeds", "--metric", "--set"),
+        *("--out", "--plot", "--csv", "--json"),
+    ),
 )
 @scenario_argument("name")
 @click.option(
     "--vary",
     multiple=True,
     metavar="PATH=A,B,…",
-    help="A scenario setting and the values to try for it, such as link.loss=0%,1%,5%; may "
-    "be repeated.",
+    help="A setting and the values to try for it, such as link.loss=0%,1%,5%. The bare name of a "
+    "parameter or link setting is enough; may be repeated.",
 )
 @seeds_option(
     100_000,
@@ -53,8 +61,9 @@ from splitbrain.cli.seed_runner import seed_time_option
     "--metric",
     "metrics",
     multiple=True,
-    metavar="PATH",
-    help="Metric to compute and show, such as elections.leaderless.longest_us; may be repeated.",
+    metavar="NAME",
+    help="What to show instead of the main measures: a measure (p99_latency_s), a family "
+    "(elections) or a metric's path (qos.phi.t_mr); may be repeated.",
 )
 @override_options
 @worker_count_option()
@@ -74,7 +83,14 @@ from splitbrain.cli.seed_runner import seed_time_option
     "figure",
     type=click.Path(dir_okay=False, path_type=Path),
     metavar="FILE",
-    help="Plot the metrics against the settings in this file (.svg, .png, .pdf).",
+    help="Write the plot to this file (.svg, .png, .pdf), instead of to --out or runs/.",
+)
+@click.option(
+    "--csv",
+    "csv_path",
+    type=click.Path(dir_okay=False, path_type=Path),
+    metavar="FILE",
+    help="Write one row per run, with its settings and measures, to this file.",
 )
 @quiet_option
 @click.pass_context
@@ -92,28 +108,33 @@ def command(
     out: Path | None,
     resume: bool,
     figure: Path | None,
+    csv_path: Path | None,
     quiet: bool,
 ) -> None:
     """Run a scenario under every combination of settings, each with the same seeds.
 
-    Prints the verdicts, and each metric's mean and 95 % confidence interval (Student's t). With
-    --out, completed runs survive Ctrl-C.
+    Prints and plots the main measures of what the protocol did, such as the time to detect a crash.
+    With several seeds, each has a mean and a 95 % confidence interval (Student's t). With --out,
+    completed runs survive Ctrl-C.
 
     Exits with 0 if all checks of all runs hold, 1 if one is violated, 4 if one is inconclusive or
     --time ran out, 3 if a run raised an error.
     """
     from splitbrain._api.loading import load_with
-    from splitbrain._api.sweeps import SweepRunner
+    from splitbrain._api.sweeps import SweepRunner, report_lines
     from splitbrain.cli.run_plots import check_plot_path
-    from splitbrain.report.assumptions import completion_lines
-    from splitbrain.report.many_runs import evidence_lines
-    from splitbrain.search.campaign import sweep_table
+    from splitbrain.report.many_runs import warning_lines
+    from splitbrain.scenarios.runs.manifest import check_file, write_file
     from splitbrain.search.campaign.sweep import parse_vary, sweep_of
+    from splitbrain.search.campaign.sweep_metrics import choose_shown
+    from splitbrain.search.campaign.sweep_records import CSV_START, to_csv
 
     if resume and out is None:
         ctx.fail("--resume needs --out, the folder with the results to continue from")
     if figure is not None:
         check_plot_path(figure)
+    if csv_path is not None:
+        check_file(csv_path, CSV_START)
     settings = [parse_vary(text) for text in vary]
     if any(path == "seed" for path, _ in settings):
         ctx.fail("--vary seed: every combination runs with the same seeds; give them with --seeds")
@@ -139,34 +160,71 @@ def command(
         hint = "use --resume to continue" if out else "a sweep can be resumed only with --out DIR"
         note(f"\n{reason} after {len(runner.rows)} of {len(planned)} runs; {hint}")
     result = runner.result(metrics)
-    rows, chosen = result.rows, result.metrics
-    points = sweep_table.points(planned, rows, chosen)
+    rows = result.rows
     print_result(
-        as_json,
-        {**result.summary, **(planned.completion.to_json() if planned.completion else {})},
-        [
-            sweep_table.table(points, chosen),
-            *evidence_lines(result.summary, "run"),
-            *completion_lines(planned.completion),
-        ],
+        as_json, result.summary, [*report_lines(result), *warning_lines(result.summary, "run")]
     )
     if not as_json:
         if planned.completion and "duration" in planned.completion.assumed:
             changes = (*changes, f"duration={planned.raw['duration']}")  # as all points have it
         for line in _example_lines(rows, name, changes):
             note(line)
-    if (remark := sweep_table.few_seeds_warning(points)) and not (as_json or quiet):
-        note(remark)
-    if not (metrics or as_json or quiet) and (hint := sweep_table.other_metrics_hint(rows, chosen)):
-        note(hint)
+    if not (as_json or quiet):
+        for line in _hints(planned, result):
+            note(line)
+    if csv_path is not None:
+        csv_path.parent.mkdir(parents=True, exist_ok=True)
+        write_file(csv_path, to_csv(rows, choose_shown(rows, result.many.metrics)), CSV_START)
+        note(f"csv: {csv_path}")
     if figure is not None:
-        from splitbrain.views.plots import plot_sweep
-
-        note(str(plot_sweep(planned, points, chosen, figure)))
+        note(f"plot: {_draw(result, figure)}")
+    elif planned.vary and not (as_json or interrupted):
+        _draw_default_plot(result)
     for row in [row for row in rows if row["verdict"] == "error"][:3]:
         values = " ".join(f"{path}={value}" for path, value in row["settings"].items())
         note(f"seed {row['seed']} {values}: {row['why']}")
     ctx.exit(INTERRUPTED if interrupted else worst_exit_code([result.summary["verdict"]]))
+
+
+def _hints(planned: Sweep, result: SweepResult) -> Iterator[str]:
+    """Yield how to get intervals, runs without faults and other measures, where that applies."""
+    from splitbrain.search.campaign.sweep_metrics import choose_shown, other_metrics_hint
+    from splitbrain.search.campaign.sweep_table import MIN_RELIABLE_SEEDS, few_seeds_warning, points
+
+    shown = choose_shown(result.rows, result.many.metrics)
+    if len(planned.seeds) == 1:
+        yield f"for means with confidence intervals, add --num-seeds {MIN_RELIABLE_SEEDS}"
+    elif remark := few_seeds_warning(points(planned, result.rows, shown)):
+        yield remark
+    varies_faults = any(path.partition(".")[0] == "faults" for path, _ in planned.vary)
+    if planned.raw.get("faults") and not varies_faults:
+        yield "to omit the listed faults, add --set 'faults=[]'"
+    if not result.many.metrics and (hint := other_metrics_hint(result.rows, shown)):
+        yield textwrap.fill(hint, 100, subsequent_indent="  ")
+
+
+def _draw(result: SweepResult, path: Path) -> Path:
+    from splitbrain._api.plots import plan_plot
+    from splitbrain.views.plots.plot_filters import Choice
+
+    return plan_plot(result, "sweep", Choice(), (), None, {}).draw(path)
+
+
+def _draw_default_plot(result: SweepResult) -> None:
+    """Write the plot that nobody asked for, whose failure must not change the exit code."""
+    from splitbrain.scenarios.runs.run_directory import ensure_runs_folder
+    from splitbrain.sim.validation import FieldError
+    from splitbrain.views.plots.errors import MissingExtra, PlotError
+
+    try:
+        if result.folder is None:
+            path = ensure_runs_folder() / f"{result.many.name}-sweep-{result.many.digest[:8]}.png"
+        else:
+            path = result.folder / "sweep.png"
+        path.parent.mkdir(parents=True, exist_ok=True)
+        note(f"plot: {_draw(result, path)}")
+    except (PlotError, MissingExtra, FieldError, OSError) as error:
+        note(f"no plot: {error}")
 
 
 def _example_lines(

@@ -18,6 +18,7 @@ from splitbrain.grpc_runner.measured_latencies import calibration_scenario, timi
 from splitbrain.grpc_runner.runner import run_real
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runner import run_scenario
+from splitbrain.scenarios.runs.measures import MEASURES, Measure
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.check.stats import mean, student_interval
 from splitbrain.sim.units import format_duration
@@ -35,31 +36,21 @@ ASSUMPTIONS: Mapping[str, str] = {
 ALL = "all of these together"
 
 
-def _metric_at(*path: str) -> Callable[[Mapping[str, Any]], float | None]:
-    def read(found: Any) -> float | None:
-        for key in path:
-            found = found.get(key) if isinstance(found, Mapping) else None
-        return None if found is None else float(found)
-
-    return read
-
-
-_ELECTIONS = _metric_at("elections", "elected")
-_SUCCESSES = _metric_at("operations", "ok")
-COMPARED_METRICS: Mapping[str, Callable[[Mapping[str, Any]], float | None]] = {
-    "elections": _ELECTIONS,
-    "no leader, in all": _metric_at("elections", "leaderless", "total_us"),
-    "several leaders": _metric_at("elections", "several_leaders", "total_us"),
-    "unavailable": _metric_at("operations", "unavailable", "total_us"),
-    "operations ok": _SUCCESSES,
-    "latency, median": _metric_at("operations", "latency_us", "p50"),
-    "latency, 90%": _metric_at("operations", "latency_us", "p90"),
-    "latency, 99%": _metric_at("operations", "latency_us", "p99"),
+COMPARED_MEASURES: Mapping[str, Measure] = {
+    "elections": MEASURES["leaders_elected"],
+    "no leader, in all": MEASURES["time_without_leader_s"],
+    "several leaders": MEASURES["several_leaders_s"],
+    "unavailable": MEASURES["unavailable_s"],
+    "operations ok": MEASURES["requests_succeeded"],
+    "latency, median": MEASURES["median_latency_s"],
+    "latency, 90%": MEASURES["p90_latency_s"],
+    "latency, 99%": MEASURES["p99_latency_s"],
 }
-"""The compared metrics: name → function that extracts it from a run's metrics.
-
-Times are in µs.
-"""
+"""The compared measures, under the names that ``--json`` gives them."""
+COMPARED_METRICS: Mapping[str, Callable[[Mapping[str, Any]], float | None]] = {
+    name: measure.read for name, measure in COMPARED_MEASURES.items()
+}
+"""The functions that extract them from a run's metrics. Times are in µs."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -108,7 +99,12 @@ class Row:
     @property
     def is_time(self) -> bool:
         """Whether the values are durations in µs, and not counts."""
-        return COMPARED_METRICS.get(self.name) not in (_ELECTIONS, _SUCCESSES)
+        return self.name not in COMPARED_MEASURES or COMPARED_MEASURES[self.name].unit == "s"
+
+    @property
+    def words(self) -> str:
+        """What the report calls the metric, as that of a sweep does."""
+        return COMPARED_MEASURES[self.name].words if self.name in COMPARED_MEASURES else self.name
 
     @property
     def explained(self) -> float:
@@ -192,7 +188,7 @@ def _collect_metrics(
         for name, read in COMPARED_METRICS.items():
             value = read(one.metrics)
             if value is not None:
-                found.setdefault(name, []).append(value)
+                found.setdefault(name, []).append(float(value))
     return found
 
 

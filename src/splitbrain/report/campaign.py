@@ -10,7 +10,8 @@ from splitbrain._runtime import shell
 from splitbrain._runtime.text import join_with_and, pluralize
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.many_runs import evidence_lines
-from splitbrain.report.number_format import label_with_unit, percent, statistic, unit_of
+from splitbrain.report.metric_labels import label_with_unit
+from splitbrain.report.number_format import percent, statistic, unit_of
 from splitbrain.report.table import coloured, table
 from splitbrain.scenarios.checks.own_liveness import NO_PERMANENT_CRASH
 from splitbrain.scenarios.reading.overrides import format_settings

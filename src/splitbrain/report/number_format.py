@@ -79,9 +79,3 @@ def unit_of(metric: str) -> tuple[float, str]:
     is_time = leaf.startswith("t_") or leaf.endswith("_us")
     is_in_group_of_times = any(part.endswith("_us") or part == "coverage" for part in parents)
     return (1e-6, "s") if is_time or is_in_group_of_times else (1.0, "")
-
-
-def label_with_unit(metric: str) -> str:
-    """Return a metric's path followed by its display unit, such as ``qos.phi.t_d, s``."""
-    unit = unit_of(metric)[1]
-    return f"{metric}, {unit}" if unit else metric

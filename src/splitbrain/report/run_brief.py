@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 from splitbrain._runtime import shell
 from splitbrain._runtime.text import is_repetition, join_first, pluralize, truncate
 from splitbrain.report import run_summary
-from splitbrain.report.explanation import explain
+from splitbrain.report.explanation import explain, without_reruns
 from splitbrain.report.explanation.brief import WIDTH, first_few, wrapped
 from splitbrain.report.many_runs import note_lines
 from splitbrain.report.metrics_brief import brief_metric_lines, describe_transactions
@@ -52,6 +52,12 @@ def brief_report(run: RunResult) -> Iterator[str]:
     """Yield the short report of a run. Whatever weakens its verdict is included."""
     yield from up_to_verdict(run)
     yield from after_verdict(run)
+
+
+def report_without_reruns(run: RunResult) -> str:
+    """Return the short report, with only as much of an explanation as the run's trace gives."""
+    with without_reruns(run):
+        return "\n".join(brief_report(run))
 
 
 def up_to_verdict(run: RunResult) -> Iterator[str]:

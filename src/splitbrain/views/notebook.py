@@ -12,9 +12,10 @@ from typing import Any
 
 from splitbrain.report.explanation import explain
 from splitbrain.report.explanation.model import Explanation
-from splitbrain.report.number_format import NOTHING, format_timestamp, label_with_unit, unit_of
+from splitbrain.report.number_format import NOTHING, format_timestamp
 from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.search.campaign import sweep_text
 from splitbrain.search.campaign.sweep_table import Point
 from splitbrain.sim import notebook_html as html
 from splitbrain.sim.units import format_duration
@@ -135,28 +136,29 @@ def _counts(verdicts: Mapping[str, int]) -> str:
     )
 
 
-def sweep_html(name: str, found: Sequence[Point], metrics: Sequence[str]) -> str:
-    """Render a parameter sweep as an HTML table with one row per combination of settings.
-
-    A row gives the verdict counts and each metric's mean and confidence interval.
-    """
+def sweep_html(
+    name: str,
+    found: Sequence[Point],
+    metrics: Sequence[str],
+    seeds: Sequence[int] = (),
+    faults: Sequence[str] = (),
+) -> str:
+    """Render a parameter sweep as the table of ``splitbrain sweep``, in HTML."""
     if not found:
         return html.render_key_value_table({"scenario": name, "runs": "none"})
-    shown = metrics[:_MAX_ITEMS]
-    rows = [
-        [*point.settings.values(), _counts(point.verdicts), *(_cell(point, path) for path in shown)]
-        for point in found
+    columns = [
+        *sweep_text.setting_columns(found),
+        *sweep_text.value_columns(found, metrics),
+        sweep_text.Column("verdicts", [_counts(point.verdicts) for point in found]),
     ]
-    return f"<p><b>{escape(name)}</b></p>" + html.render_table(
-        (*found[0].settings, "verdicts", *map(label_with_unit, shown)), rows
+    headings = [column.heading for column in columns]
+    rows = [list(row) for row in zip(*(column.cells for column in columns), strict=True)]
+    statistic = f": {sweep_text.describe_seeds(seeds)}" if seeds else ""
+    remarks = (sweep_text.describe_constants(found, metrics), sweep_text.describe_faults(faults))
+    return "".join(
+        (
+            f"<p><b>{escape(name)}</b>{statistic}</p>",
+            html.render_table(headings, rows),
+            *(f"<p>{escape(remark)}</p>" for remark in remarks if remark),
+        )
     )
-
-
-def _cell(point: Point, path: str) -> str:
-    cell, scale = point.cells[path], unit_of(path)[0]
-    if cell.mean is None:
-        return "never"
-    text = f"{cell.mean * scale:.4g}"
-    if cell.interval is None:
-        return text
-    return f"{text} ({cell.interval.low * scale:.4g} to {cell.interval.high * scale:.4g})"

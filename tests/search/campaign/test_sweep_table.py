@@ -7,14 +7,14 @@ import json
 import pytest
 
 from splitbrain.search.campaign.sweep import CampaignError, Sweep
+from splitbrain.search.campaign.sweep_metrics import choose_metrics
 from splitbrain.search.campaign.sweep_table import (
-    choose_metrics,
     few_seeds_warning,
     flatten_metrics,
     points,
-    table,
     to_json,
 )
+from splitbrain.search.campaign.sweep_text import table
 from splitbrain.sim.campaign.result_store import Row
 
 pytestmark = pytest.mark.moderate
@@ -66,9 +66,8 @@ def test_unknown_metric_error_lists_the_available_metrics() -> None:
 
 def test_times_are_shown_in_seconds() -> None:
     text = table(points(SMALL, rows_of(2e6, 3e6, 4e6), ["qos.d.t_d"]), ["qos.d.t_d"])
-    assert "qos.d.t_d, s" in text
-    assert "x=0  3  [0.515862, 5.48414]  n=3" in text
-    assert "x=0  2 ok, 1 violated" in text
+    assert text.split()[-9:] == ["verdicts", "0", "3.00", "±", "2.48", "2", "ok,", "1", "violated"]
+    assert "(s)" in text
 
 
 def test_the_interval_of_a_proportion_ends_at_0_and_1() -> None:
@@ -114,7 +113,7 @@ def test_seeds_without_a_mistake_count_for_the_recurrence_time() -> None:
     paths = ["qos.d.t_mr", "qos.d.t_d"]
     summary = points(SMALL, rows, paths)
     assert summary[0].cells["qos.d.t_mr"].mean == 150e6
-    assert "n=1, without 2 undetected" in table(summary, paths)
+    assert "2 (1 of 3 runs) (2 missed)" in table(summary, paths)
 
 
 def test_a_percentile_with_too_few_samples_is_not_called_a_misspelling() -> None:

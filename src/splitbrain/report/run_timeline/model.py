@@ -81,3 +81,7 @@ class Timeline(Struct, frozen=True):
 
     def __str__(self) -> str:
         return "\n".join(self.lines())
+
+    def _repr_pretty_(self, printer: Any, is_cycle: bool) -> None:
+        """Show the lines in IPython and in notebooks."""
+        printer.text(str(self))

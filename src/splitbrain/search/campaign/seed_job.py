@@ -76,6 +76,7 @@ class SeedJob:
         campaign_id: Equal for the jobs of one campaign, which share a worker's loaded scenario.
         plans_inspection: Whether the row of a program's failure may have an ``inspection_plan``.
         more_metrics: Metric families to compute besides the scenario's.
+        takes_measures: Whether the row has the run's ``measures``, as those of a sweep do.
     """
 
     raw: bytes
@@ -95,6 +96,7 @@ class SeedJob:
     campaign_id: str = ""
     plans_inspection: bool = False
     more_metrics: tuple[str, ...] = ()
+    takes_measures: bool = False
 
     @classmethod
     def for_scenario(cls, raw: Mapping[str, Any], source: Path | None, *, metrics: bool) -> SeedJob:
@@ -132,6 +134,8 @@ class SeedJob:
         if self.more_metrics:
             families = dict.fromkeys((*scenario.metrics, *self.more_metrics))
             scenario = replace(scenario, metrics=tuple(families))
+        if self.takes_measures:
+            scenario = replace(scenario, takes_measures=True)
         if not self.defers:
             return self._checked_row(scenario, seed)
         deferral = Deferral()
@@ -199,6 +203,8 @@ class SeedJob:
                 Finding("hash-seed", "a worker's failure", scenario.name).warn()
         if run.error is None:
             row = result_fields(run)
+            if self.takes_measures:
+                row["measures"] = run.measures
         else:
             row = {**exception_fields(run.error), "faults": faults_of(run.usage, run.fault_records)}
         return row if plan is None else {**row, "inspection_plan": plan}

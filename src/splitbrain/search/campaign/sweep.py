@@ -13,6 +13,7 @@ from __future__ import annotations
 import hashlib
 import json
 import pickle
+import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -32,6 +33,7 @@ from splitbrain.search.campaign.seed_job import SeedJob
 from splitbrain.search.campaign.stored_inputs import StoredInputs
 from splitbrain.sim.campaign.pools import InlinePool, Pool, ProcessPool
 from splitbrain.sim.campaign.result_store import Row
+from splitbrain.sim.faults.describe import describe
 from splitbrain.sim.units import format_duration
 
 if TYPE_CHECKING:
@@ -45,7 +47,7 @@ Progress = Callable[[int, int], None]
 
 MAX_SWEEP_RUNS = 100_000
 ROW_FIELDS = (
-    *("seed", "verdict", "why", "metrics", "drawn"),
+    *("seed", "verdict", "why", "metrics", "drawn", "measures"),
     *(
         "failures",
         "undecided",
@@ -77,7 +79,10 @@ class Job:
 
 @dataclass(frozen=True, slots=True)
 class Sweep:
-    """A parameter sweep: the scenario as plain data, the settings to vary, and the seeds."""
+    """A parameter sweep: the scenario as plain data, the settings to vary, and the seeds.
+
+    ``faults`` describes the faults of its runs, for reports.
+    """
 
     name: str
     raw: Mapping[str, Any]
@@ -85,6 +90,7 @@ class Sweep:
     seeds: tuple[int, ...]
     source: Path | None = None
     completion: Completion | None = field(default=None, compare=False)  # of a short scenario
+    faults: tuple[str, ...] = ()
 
     def jobs(self) -> Iterator[Job]:
         """Iterate over all combinations of settings and seeds. Later settings vary faster."""
@@ -166,13 +172,30 @@ def sweep_of(scenario: Scenario, vary: Sequence[Vary], seeds: Iterable[int] = ()
     _check(sweep)
     if scenario.completion is not None or any(path == "checks" for path, _ in vary):
         sweep = _with_common_duration(sweep)
+    descriptions = []
     for job in sweep.jobs():
         if job.seed == chosen[0]:
             varied = _scenario(sweep, job)
             # A pilot runs the user's code, so it is left to the workers.
-            for seed in chosen if varied.nemesis != AUTO else ():
-                varied.for_seed(seed)
-    return sweep
+            drawn = (
+                (varied.for_seed(seed) for seed in chosen) if varied.nemesis != AUTO else [varied]
+            )
+            descriptions += list(dict.fromkeys(map(_describe_faults, drawn)))
+    return replace(sweep, faults=_common_faults(descriptions))
+
+
+def _describe_faults(scenario: Scenario) -> tuple[str, ...]:
+    listed = [describe(fault, seconds=True) for fault in scenario.faults]
+    return (*listed, "random faults of the nemesis") if scenario.nemesis else tuple(listed)
+
+
+def _common_faults(descriptions: Sequence[tuple[str, ...]]) -> tuple[str, ...]:
+    """Return the faults that all runs have, and a last entry if some runs have more."""
+    common = set(descriptions[0]).intersection(*descriptions)
+    listed = tuple(fault for fault in descriptions[0] if fault in common)
+    if all(common.issuperset(faults) for faults in descriptions):
+        return listed
+    return (*listed, "others that differ between runs" if listed else "they differ between runs")
 
 
 def _with_common_duration(sweep: Sweep) -> Sweep:
@@ -200,6 +223,7 @@ def _check(sweep: Sweep) -> None:
                 f"{path}: the sweep has no values for this setting; give at least one "
                 f"value, as in --vary {path}=VALUE,VALUE"
             )
+        _refuse_range_of_nodes(path, values)
         if paths.count(path) > 1:
             raise CampaignError(f"{path} is varied twice; give all its values in one list")
         if len(values) != len({json.dumps(value, sort_keys=True) for value in values}):
@@ -212,6 +236,20 @@ def _check(sweep: Sweep) -> None:
             f"the sweep needs {len(sweep)} runs, but at most {MAX_SWEEP_RUNS} are allowed; "
             "use fewer values or seeds"
         )
+
+
+def _refuse_range_of_nodes(path: str, values: Sequence[Any]) -> None:
+    """Advise a list for ``nodes=3..7``. The loader's advice, ``n3..n7``, would give one cluster."""
+    for value in values if path == "nodes" else ():
+        if ends := re.fullmatch(r"([0-9]{1,9}) *\.\. *([0-9]{1,9})", str(value)):
+            first, last = sorted(map(int, ends.groups()))
+            counts = (
+                range(first, last + 1) if last - first < 12 else (first, (first + last) // 2, last)
+            )
+            raise CampaignError(
+                f"--vary nodes={value}: expected a list of values, got a range; "
+                f"write nodes={','.join(map(str, counts))}"
+            )
 
 
 def _scenario(sweep: Sweep, job: Job) -> Any:
@@ -259,12 +297,13 @@ def _templates(sweep: Sweep, **options: Any) -> list[SeedJob]:
 
 
 def _template(sweep: Sweep, raw: Mapping[str, Any]) -> SeedJob:
-    return replace(SeedJob.for_scenario(raw, sweep.source, metrics=True), coverage=False)
+    job = SeedJob.for_scenario(raw, sweep.source, metrics=True)
+    return replace(job, coverage=False, takes_measures=True)
 
 
 def _row(job: Job, outcome: Row) -> Row:
     fields = {key: outcome[key] for key in ROW_FIELDS if key in outcome}
-    return {"job": job.index, "settings": dict(job.settings), **fields}
+    return {"job": job.index, "settings": dict(job.settings), "measures": {}, **fields}
 
 
 def run_job(sweep: Sweep, index: int) -> Row:
@@ -288,8 +327,8 @@ def run_sweep(
     """Run a sweep and return all rows in job order, skipping the jobs that have a row in ``done``.
 
     ``keep`` is called with each new row as it arrives, so no result is lost when KeyboardInterrupt
-    stops the workers and propagates. A row has the keys ``job`` and ``settings``, and those of a
-    campaign's row except for coverage; its metrics are nested.
+    stops the workers and propagates. A row has the keys ``job``, ``settings`` and ``measures``, and
+    those of a campaign's row except for coverage; its metrics are nested.
 
     A run that exceeds ``seed_s`` seconds (0 for no limit) is recorded as hung. ``inputs`` receives
     the user's files that the rows depend on. With ``isolate``, even one worker is a subprocess.

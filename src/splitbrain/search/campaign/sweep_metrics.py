@@ -1,23 +1,68 @@
-"""Finds the metric families that a sweep must compute for the paths that the user asked for."""
+"""Decides which measures and metrics a sweep computes and shows.
+
+A *key* names one number of a run: it is the key of a measure, such as ``detection_time_s``, or the
+path of a metric, such as ``qos.phi.t_d``. The user may also give a family (``elections``) or a word
+of a measure's name (``latency``), which selects several keys.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from difflib import get_close_matches
 
+from splitbrain._runtime.text import join_first, pluralize
 from splitbrain.scenarios.checks.metrics import METRICS
+from splitbrain.scenarios.runs.measures import (
+    DETECTORS,
+    MEASURED_FAMILIES,
+    MEASURES,
+    MeasureKey,
+    in_table_order,
+    measures_from,
+    parse_key,
+)
 from splitbrain.search.campaign.errors import CampaignError
+from splitbrain.search.campaign.seed_rows import flatten_metrics
 from splitbrain.sim.campaign.result_store import Row
+from splitbrain.sim.check.availability import PERCENTILE_SAMPLES
 from splitbrain.sim.validation import FieldError, did_you_mean
 
+FRESHNESS_METRICS = ("refused", "stale", "siblings")
+_MAX_LISTED = 12
+_DEFAULT_METRICS = (
+    "t_d",
+    "mistake_rate_per_s",
+    "p_a",
+    "residue",
+    "traffic",
+    "t_last",
+    "bytes_per_node_s",
+    "goodput",
+    "ok_per_s",
+    "final_ok_per_s",
+    *FRESHNESS_METRICS,
+)
+_OPERATION_METRICS = tuple(
+    f"operations.{name}"
+    for name in ("ok", "fail", "latency_us.p50", "latency_us.p99", "unavailable.total_us")
+)
+_MAX_FALLBACK_METRICS = 4
 
-def families_of(paths: Iterable[str], listed: Iterable[str]) -> tuple[str, ...]:
-    """Return the families with which ``paths`` begin, given the scenario's ``listed`` ones.
+
+# -- before the runs ----------------------------------------------------------------------------
+
+
+def families_of(wanted: Iterable[str], listed: Iterable[str]) -> tuple[str, ...]:
+    """Return the families that the ``wanted`` names need, given the scenario's ``listed`` ones.
+
+    Measures need none, because every run of a sweep computes them.
 
     Raises:
-        CampaignError: If a path begins with no known family.
+        CampaignError: If a name selects no measure, and begins with no known family.
     """
     longest_first = sorted(listed, key=len, reverse=True)
-    return tuple(dict.fromkeys(_family_of(path, longest_first) for path in paths))
+    families = (_family_of(name, longest_first) for name in wanted)
+    return tuple(dict.fromkeys(family for family in families if family is not None))
 
 
 def stored_families(rows: Iterable[Row]) -> tuple[str, ...]:
@@ -26,7 +71,7 @@ def stored_families(rows: Iterable[Row]) -> tuple[str, ...]:
     return tuple(name for name in METRICS.names if name in found)
 
 
-def _family_of(path: str, listed: Iterable[str]) -> str:
+def _family_of(path: str, listed: Iterable[str]) -> str | None:
     for family in listed:
         if path == family or path.startswith(f"{family}."):
             return family
@@ -35,10 +80,159 @@ def _family_of(path: str, listed: Iterable[str]) -> str:
     is_function = colon and first not in METRICS.names  # a later key may contain a colon too
     family = f"{module}:{rest.partition('.')[0]}" if is_function else first
     if not (is_function or family in METRICS.names):
-        hint = did_you_mean(family, METRICS.names)
-        known = f"its path must begin with one of: {', '.join(METRICS.names)}"
-        raise CampaignError("; ".join(filter(None, (f"unknown metric {path!r}", known, hint))))
+        if parse_key(path) or any(one.is_selected_by(path) for one in MEASURES.values()):
+            return None
+        raise CampaignError(_unknown_name(path, family))
     try:
         return METRICS.parse(family)
     except FieldError as error:
         raise CampaignError(f"unknown metric {path!r}: {error}") from None
+
+
+def _unknown_name(name: str, family: str) -> str:
+    words = name.replace("-", "_").replace(" ", "_").split("_")
+    related = [one.name for one in MEASURES.values() if any(map(one.is_selected_by, words))]
+    hint = did_you_mean(family, (*METRICS.names, *MEASURES)) or did_you_mean(name, related)
+    expected = (
+        f"expected a family such as {MEASURED_FAMILIES[0]}, a path within one, or a measure: "
+        f"{', '.join(MEASURES)}"
+    )
+    return "; ".join(filter(None, (f"unknown metric {name!r}", expected, hint)))
+
+
+# -- the values of the runs ---------------------------------------------------------------------
+
+
+def values_by_key(row: Row) -> dict[str, float]:
+    """Return a run's measures and metrics. The path may leave out an only detector or rumor.
+
+    Each protocol gives its detector another name, so only ``qos.t_d`` can compare protocols.
+    """
+    values = dict(_measures(row))
+    for family in (DETECTORS, "gossip"):
+        named = list(row["metrics"].get(family, {}).values())
+        if len(named) == 1:
+            values |= flatten_metrics(named[0], f"{family}.")
+    return values | flatten_metrics(row["metrics"])
+
+
+def _measures(row: Row) -> Mapping[str, float]:
+    """Return a run's measures. Those of an older sweep follow from the metrics that it stored."""
+    stored: Mapping[str, float] | None = row.get("measures")
+    return measures_from(row["metrics"]) if stored is None else stored
+
+
+def available_measures(rows: Iterable[Row]) -> list[str]:
+    """Return the keys of the measures that any of the runs has."""
+    return [str(key) for key in in_table_order(key for row in rows for key in _measures(row))]
+
+
+def _available_metrics(rows: Iterable[Row]) -> list[str]:
+    return list(dict.fromkeys(path for row in rows for path in flatten_metrics(row["metrics"])))
+
+
+# -- what to show -------------------------------------------------------------------------------
+
+
+def choose_metrics(rows: Iterable[Row], wanted: Sequence[str] = ()) -> list[str]:
+    """Select the keys that ``wanted`` stands for, or else the default metrics present in the rows.
+
+    Rows without those show the main metrics of client operations, or else their first few metrics.
+
+    Raises:
+        CampaignError: If no run has a wanted metric. The message lists the available ones.
+    """
+    rows = list(rows)
+    if not wanted:
+        return _default_metrics(_available_metrics(rows))
+    chosen = []
+    for name in wanted:
+        keys = _selected_by(name, rows)
+        if not keys:
+            raise CampaignError(f"no run has the metric {name}{_alternatives(name, rows)}")
+        chosen += keys
+    return list(dict.fromkeys(chosen))
+
+
+def choose_shown(rows: Iterable[Row], wanted: Sequence[str] = ()) -> list[str]:
+    """Select the keys that a sweep's table and plot show: ``wanted``, or else the main measures.
+
+    A listed family that has no measures, such as a user's own, comes first with its main metrics.
+    """
+    rows = list(rows)
+    if wanted:
+        return choose_metrics(rows, wanted)
+    paths = _available_metrics(rows)
+    others = [path for path in paths if path.partition(".")[0] not in MEASURED_FAMILIES]
+    main = [str(key) for key in _informative_measures(rows) if key.measure.is_main]
+    return [*_default_metrics(others), *main]
+
+
+def _informative_measures(rows: Sequence[Row]) -> list[MeasureKey]:
+    keys = in_table_order(available_measures(rows))
+    if all(map(_has_only_instant_successes, rows)):
+        return [key for key in keys if key.measure.family != "operations"]
+    return keys
+
+
+def _has_only_instant_successes(row: Row) -> bool:
+    """Return whether a run's requests only start something, as a rumor's ``Publish`` does."""
+    measures = _measures(row)
+    return "median_latency_s" not in measures and measures.get("succeeded_share", 1) == 1
+
+
+def _default_metrics(available: Sequence[str]) -> list[str]:
+    return (
+        [path for path in available if path.rpartition(".")[2] in _DEFAULT_METRICS]
+        or [path for path in _OPERATION_METRICS if path in available]
+        or list(available[:_MAX_FALLBACK_METRICS])
+    )
+
+
+def _selected_by(name: str, rows: Sequence[Row]) -> list[str]:
+    """Return the keys that a name selects. A plugin's family wins over a measure of its name."""
+    paths = _available_metrics(rows)
+    in_family = [path for path in paths if path.startswith(f"{name}.")]
+    if in_family and name not in MEASURED_FAMILIES and name not in paths:
+        return _default_metrics(in_family)
+    keys = in_table_order(available_measures(rows))
+    if name not in paths and (
+        measures := [key for key in keys if key.measure.is_selected_by(name)]
+    ):
+        return [str(key) for key in measures]
+    if any(name in values_by_key(row) for row in rows):
+        return [name]
+    return _default_metrics(in_family)  # a campaign's rows have no measures
+
+
+def missing_metric_notes(first: Row, wanted: Iterable[str]) -> Iterator[str]:
+    """Yield a note for each wanted metric that the first run lacks. Later runs may have it."""
+    for name in wanted:
+        if not _selected_by(name, [first]):
+            alternatives = _alternatives(name, [first])
+            yield f"continuing, although the first run lacks the metric {name}{alternatives}"
+
+
+def _alternatives(wanted: str, rows: Sequence[Row]) -> str:
+    """End a sentence about a missing metric, and list the others, those of its family first."""
+    measures = available_measures(rows)
+    available = [*measures, *_available_metrics(rows)]
+    path = MEASURES[wanted].path if wanted in MEASURES else wanted
+    parent, _, name = path.rpartition(".latency_us.")
+    has_requests = f"{parent}.ok" in available or "max_latency_s" in measures
+    if name in PERCENTILE_SAMPLES and has_requests:
+        needed = pluralize(PERCENTILE_SAMPLES[name], "successful operation")
+        longest = "max_latency_s" if wanted in MEASURES else f"{parent}.latency_us.max"
+        return f": {name} needs at least {needed} in a run; add traffic, or use {longest}"
+    near = get_close_matches(wanted, available, n=1)
+    hint = f"; did you mean {near[0]}?" if near else "."
+    family = wanted.partition(".")[0]
+    ordered = sorted(available, key=lambda other: other.partition(".")[0] != family)
+    return f"{hint} Available metrics: {join_first(ordered, _MAX_LISTED) or 'none'}"
+
+
+def other_metrics_hint(rows: Iterable[Row], shown: Sequence[str]) -> str:
+    """Return a hint at the measures that are not shown, or an empty string if there are none."""
+    keys = _informative_measures(list(rows))
+    others = [str(key) for key in keys if not key.measure.is_main and str(key) not in shown]
+    return f"more with --metric: {', '.join(others)}" if others else ""

@@ -49,7 +49,12 @@ def read_chosen_metrics(folder: Path) -> tuple[str, ...]:
 
 
 def has_required_fields(row: Row) -> bool:
-    """Return whether a stored row has the fields that the rows of every release have."""
+    """Return whether a stored row has the fields of every release, and no damaged measures."""
+    measures = row.get("measures", {})
+    if not isinstance(measures, dict) or not all(
+        type(x) in (int, float) for x in measures.values()
+    ):
+        return False
     return all(isinstance(row.get(name), kind) for name, kind in _REQUIRED_FIELDS.items())
 
 
@@ -87,6 +92,7 @@ class Store(Rows):
             "scenario": sweep.name,
             "vary": sweep.vary,
             "seeds": sweep.seeds,
+            "faults": sweep.faults,
             "digest": sweep.digest,
             "version": __version__,
         }

@@ -2,45 +2,28 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+import math
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
-from difflib import get_close_matches
 from typing import Any, Protocol
 
-from splitbrain._runtime.text import join_first, pluralize
-from splitbrain.report.number_format import label_with_unit, unit_of
-from splitbrain.report.table import columns
-from splitbrain.scenarios.checks.metrics import METRICS
-from splitbrain.search.campaign.errors import CampaignError
+from splitbrain.scenarios.runs.measures import MEASURES, parse_key
 from splitbrain.search.campaign.seed_rows import flatten_metrics as flatten_metrics
 from splitbrain.search.campaign.sweep import Sweep
+from splitbrain.search.campaign.sweep_metrics import (
+    FRESHNESS_METRICS,
+    available_measures,
+    values_by_key,
+)
 from splitbrain.search.campaign.tally import VERDICTS as VERDICTS
 from splitbrain.sim.campaign.result_store import Row
-from splitbrain.sim.check.availability import PERCENTILE_SAMPLES
 from splitbrain.sim.check.stats import Interval, mean, ratio_interval, student_interval
 
 MIN_RELIABLE_SEEDS = 10
-_FRESHNESS_METRICS = ("refused", "stale", "siblings")
-_PROPORTIONS = ("p_a", "residue", "live_residue", "share", "goodput", *_FRESHNESS_METRICS)
-_MAX_LISTED = 12
-_DEFAULT_METRICS = (
-    "t_d",
-    "mistake_rate_per_s",
-    "p_a",
-    "residue",
-    "traffic",
-    "t_last",
-    "bytes_per_node_s",
-    "goodput",
-    "ok_per_s",
-    "final_ok_per_s",
-    *_FRESHNESS_METRICS,
+_PROPORTIONS = (
+    *("p_a", "residue", "live_residue", "share", "goodput", *FRESHNESS_METRICS),
+    *(name for name, measure in MEASURES.items() if measure.unit == "share"),
 )
-_OPERATION_METRICS = tuple(
-    f"operations.{name}"
-    for name in ("ok", "fail", "latency_us.p50", "latency_us.p99", "unavailable.total_us")
-)
-_MAX_FALLBACK_METRICS = 4
 
 
 class _HasSeeds(Protocol):
@@ -55,7 +38,7 @@ class Cell:
     """A metric's mean and 95 % confidence interval under one setting, over ``n`` seeds.
 
     ``undetected`` counts the crashes that a mean detection time leaves out. ``has_negative`` is
-    whether any run's value is below zero.
+    whether any run's value is below zero, and ``has_spread`` whether the runs' values differ.
     """
 
     n: int
@@ -63,6 +46,7 @@ class Cell:
     interval: Interval | None
     undetected: int = 0
     has_negative: bool = False
+    has_spread: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,87 +57,10 @@ class Point:
     verdicts: Mapping[str, int]
     cells: Mapping[str, Cell]
 
-
-def choose_metrics(rows: Iterable[Row], wanted: Sequence[str] = ()) -> list[str]:
-    """Select the metrics to show: ``wanted``, or else the default metrics present in the rows.
-
-    Rows without those show the main metrics of client operations, or else their first few metrics.
-
-    Raises:
-        CampaignError: If no run has a wanted metric. The message lists the available ones.
-    """
-    rows = list(rows)
-    available = _available_metrics(rows)
-    for path in wanted:
-        if not any(has_metric(row, path) for row in rows):
-            raise CampaignError(f"no run has the metric {path}{_alternatives(path, available)}")
-    if wanted:
-        return list(dict.fromkeys(wanted))
-    return (
-        [path for path in available if path.rpartition(".")[2] in _DEFAULT_METRICS]
-        or [path for path in _OPERATION_METRICS if path in available]
-        or available[:_MAX_FALLBACK_METRICS]
-    )
-
-
-def has_metric(row: Row, path: str) -> bool:
-    """Return whether a run has a value for a metric."""
-    return path in _values_by_path(row)
-
-
-def missing_metric_notes(first: Row, wanted: Iterable[str]) -> Iterator[str]:
-    """Yield a note for each wanted metric that the first run lacks. Later runs may have it."""
-    for path in wanted:
-        if not has_metric(first, path):
-            alternatives = _alternatives(path, _available_metrics([first]))
-            yield f"continuing, although the first run lacks the metric {path}{alternatives}"
-
-
-def _alternatives(path: str, available: Sequence[str]) -> str:
-    """End a sentence about a missing metric, and list the others, those of its family first."""
-    parent, _, name = path.rpartition(".latency_us.")
-    if name in PERCENTILE_SAMPLES and f"{parent}.ok" in available:
-        needed = pluralize(PERCENTILE_SAMPLES[name], "successful operation")
-        return (
-            f": {name} needs at least {needed} in a run; add traffic, or use "
-            f"{parent}.latency_us.max"
-        )
-    near = get_close_matches(path, available, n=1)
-    hint = f"; did you mean {near[0]}?" if near else "."
-    family = path.partition(".")[0]
-    ordered = sorted(available, key=lambda other: other.partition(".")[0] != family)
-    return f"{hint} Available metrics: {join_first(ordered, _MAX_LISTED) or 'none'}"
-
-
-def other_metrics_hint(rows: Iterable[Row], shown: Sequence[str]) -> str:
-    """Return a hint at the metrics that are not shown, or an empty string if there are none."""
-    rows = list(rows)
-    finished = [row for row in rows if row["verdict"] != "error"]
-    if finished and not any(row["metrics"] for row in finished):
-        return (
-            "the scenario lists no metrics; add one with --set 'metrics=[NAME]', where NAME is one "
-            f"of: {', '.join(METRICS.names)}"
-        )
-    others = [path for path in _available_metrics(rows) if path not in shown]
-    if not others:
-        return ""
-    return (
-        f"metrics not shown: {len(others)}; select them with --metric, as in --metric {others[0]}"
-    )
-
-
-def _available_metrics(rows: Iterable[Row]) -> list[str]:
-    return list(dict.fromkeys(path for row in rows for path in flatten_metrics(row["metrics"])))
-
-
-def _values_by_path(row: Row) -> dict[str, float]:
-    """Return a run's metrics. Those of its only detector also get paths such as ``qos.t_d``.
-
-    Each protocol gives its detector another name, so only such a path can compare protocols.
-    """
-    detectors = list(row["metrics"].get("qos", {}).values())
-    unnamed = flatten_metrics(detectors[0], "qos.") if len(detectors) == 1 else {}
-    return unnamed | flatten_metrics(row["metrics"])
+    @property
+    def runs(self) -> int:
+        """The number of runs with these settings."""
+        return sum(self.verdicts.values())
 
 
 def points(sweep: _HasSeeds, rows: Iterable[Row], metrics: Sequence[str]) -> list[Point]:
@@ -166,15 +73,41 @@ def points(sweep: _HasSeeds, rows: Iterable[Row], metrics: Sequence[str]) -> lis
 
 def _point(rows: Sequence[Row], metrics: Sequence[str]) -> Point:
     verdicts = {name: sum(row["verdict"] == name for row in rows) for name in VERDICTS}
-    found = [_values_by_path(row) for row in rows]
+    found = [values_by_key(row) for row in rows]
     cells = {}
     for path in metrics:
         values = [run_metrics[path] for run_metrics in found if path in run_metrics]
         cell = _per_mistake(path, found) or Cell(len(values), mean(values), _interval(path, values))
         cell = replace(cell, has_negative=any(value < 0 for value in values))
-        total = sum(one.get(_sibling(path, "undetected"), 0) for one in found)
-        cells[path] = replace(cell, undetected=round(total)) if path.endswith(".t_d") else cell
+        cell = replace(cell, has_spread=len({run.get(path) for run in found}) > 1)
+        if missed := _key_of_missed_crashes(path):
+            cell = replace(cell, undetected=round(sum(one.get(missed, 0) for one in found)))
+        cells[path] = cell
     return Point(rows[0]["settings"], verdicts, cells)
+
+
+def _key_of_missed_crashes(key: str) -> str | None:
+    """If ``key`` is a detection time, return the key of the crashes that it leaves out."""
+    parsed = parse_key(key)
+    if parsed is not None and parsed.measure.name == "detection_time_s":
+        return str(parsed._replace(measure=MEASURES["missed_crashes"]))
+    return _sibling(key, "undetected") if key.endswith(".t_d") else None
+
+
+def is_constant(found: Sequence[Point], key: str) -> bool:
+    """Return whether there are several runs, and all have the same value for ``key``."""
+    for point in found:
+        cell = point.cells[key]
+        if cell.n < point.runs or cell.has_spread or cell.undetected:
+            return False
+    means = [point.cells[key].mean or 0 for point in found]
+    is_equal = all(math.isclose(one, means[0], rel_tol=1e-12) for one in means)
+    return is_equal and sum(point.runs for point in found) > 1
+
+
+def largest_mean(found: Sequence[Point], keys: Sequence[str]) -> float:
+    """Return the largest absolute mean of any of the ``keys``, under any settings."""
+    return max((abs(point.cells[key].mean or 0) for point in found for key in keys), default=0)
 
 
 def _sibling(path: str, name: str) -> str:
@@ -224,20 +157,26 @@ def few_seeds_warning(found: Iterable[Point]) -> str:
     )
 
 
-def to_json(sweep: Sweep, found: Sequence[Point]) -> dict[str, Any]:
-    """Return the sweep summary as plain data, with schema ``splitbrain.sweep/1``."""
+def to_json(sweep: Sweep, found: Sequence[Point], rows: Sequence[Row] = ()) -> dict[str, Any]:
+    """Return the sweep summary as plain data, with schema ``splitbrain.sweep/1``.
+
+    ``found`` gives each point's ``metrics``, and ``rows`` its ``measures``.
+    """
+    entries = [
+        {
+            "settings": dict(point.settings),
+            "verdicts": dict(point.verdicts),
+            "metrics": {path: _cell_json(cell) for path, cell in point.cells.items()},
+        }
+        for point in found
+    ]
+    for entry, point in zip(entries, points(sweep, rows, available_measures(rows)), strict=False):
+        entry["measures"] = {key: _cell_json(cell) for key, cell in point.cells.items()}
     return {
         "schema": "splitbrain.sweep/1",
         "scenario": sweep.name,
         "seeds": list(sweep.seeds),
-        "points": [
-            {
-                "settings": dict(point.settings),
-                "verdicts": dict(point.verdicts),
-                "metrics": {path: _cell_json(cell) for path, cell in point.cells.items()},
-            }
-            for point in found
-        ],
+        "points": entries,
     }
 
 
@@ -245,39 +184,3 @@ def _cell_json(cell: Cell) -> dict[str, Any]:
     interval = cell.interval.to_json() if cell.interval else None
     undetected = {"undetected": cell.undetected} if cell.undetected else {}
     return {"n": cell.n, "mean": cell.mean, "interval": interval, **undetected}
-
-
-# -- as text ----------------------------------------------------------------------------------
-
-
-def table(found: Sequence[Point], metrics: Sequence[str]) -> str:
-    """Format the sweep summary as text, with a block per metric and a line per setting."""
-    lines: list[str] = []
-    for path in metrics:
-        lines += [label_with_unit(path), *columns(_line(point, path) for point in found), ""]
-    lines += [
-        "verdicts",
-        *columns([_format_settings(p.settings), _counts(p.verdicts)] for p in found),
-    ]
-    return "\n".join(lines)
-
-
-def _line(point: Point, path: str) -> list[str]:
-    cell, scale = point.cells[path], unit_of(path)[0]
-    n = f"n={cell.n}"
-    if cell.undetected > 0:
-        n += f", without {cell.undetected:,} undetected"
-    if cell.mean is None:
-        return [_format_settings(point.settings), "no data", "", n]
-    shown = "no interval"
-    if cell.interval is not None:
-        shown = f"[{cell.interval.low * scale:.6g}, {cell.interval.high * scale:.6g}]"
-    return [_format_settings(point.settings), f"{cell.mean * scale:.6g}", shown, n]
-
-
-def _format_settings(settings: Mapping[str, Any]) -> str:
-    return "  ".join(f"{path}={value}" for path, value in settings.items()) or "default settings"
-
-
-def _counts(verdicts: Mapping[str, int]) -> str:
-    return ", ".join(f"{count} {name}" for name, count in verdicts.items() if count)

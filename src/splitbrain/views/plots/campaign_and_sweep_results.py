@@ -26,7 +26,8 @@ class ManyRuns:
         seeds: The seeds that were run.
         rows: One dict per run, with ``settings``, ``seed``, ``verdict`` and ``metrics``.
         vary: Each swept setting with its values.
-        metrics: The metrics that a stored sweep was asked to show, if any.
+        metrics: The measures and metrics that a sweep was asked to show, if any.
+        faults: Descriptions of a sweep's faults. Earlier releases did not store them.
     """
 
     what: str
@@ -36,6 +37,7 @@ class ManyRuns:
     rows: tuple[dict[str, Any], ...]
     vary: tuple[tuple[str, tuple[Any, ...]], ...] = ()
     metrics: tuple[str, ...] = ()
+    faults: tuple[str, ...] = ()
 
 
 def is_multi_run_folder(path: Path) -> bool:
@@ -79,6 +81,7 @@ def _sweep(path: Path) -> ManyRuns:
         tuple(sorted(rows, key=lambda row: int(row["job"]))),
         tuple((setting, tuple(values)) for setting, values in header["vary"]),
         read_chosen_metrics(path.parent),
+        tuple(map(str, header.get("faults", ()))),
     )
 
 

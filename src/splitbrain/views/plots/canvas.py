@@ -10,6 +10,8 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from contextvars import ContextVar
 from dataclasses import dataclass, field
+from functools import partial
+from io import BytesIO
 from numbers import Real
 from typing import TYPE_CHECKING, Any
 
@@ -99,6 +101,8 @@ class Canvas:
                 f"the image would have {figure.bbox.width:,.0f} by {figure.bbox.height:,.0f} "
                 f"pixels, limit {_MAX_PIXELS:,} in all; lower the size or the dpi"
             )
+        # A notebook shows figures only after pyplot has made one, unless they render themselves.
+        vars(figure)["_repr_png_"] = partial(_render_png, figure)
         return figure
 
     def choose_text(self, option: str | bool | None, usual: str) -> str:
@@ -109,6 +113,12 @@ class Canvas:
 
 
 _CURRENT: ContextVar[Canvas] = ContextVar("canvas")
+
+
+def _render_png(figure: Figure) -> bytes:
+    image = BytesIO()
+    figure.savefig(image, format="png")
+    return image.getvalue()
 
 
 def current_canvas() -> Canvas:

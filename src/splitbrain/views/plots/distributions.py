@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from splitbrain.report.number_format import unit_of
+from splitbrain.report.metric_labels import label_of
 from splitbrain.views.plots.errors import PlotError
 from splitbrain.views.plots.single_run_results import RunView
 from splitbrain.views.plots.style import (
@@ -110,8 +110,8 @@ def _set_percentile_scale(axes: Axes, count: int) -> None:
 def plot_distributions(runs: ManyRuns, metrics: Sequence[str], path: str | Path) -> Path:
     """Plot the CDF of each metric across seeds, with one curve per sweep setting.
 
-    Metrics share a panel if their dotted names end in the same part, such as ``qos.phi.t_d`` and
-    ``qos.fixed.t_d``.
+    Metrics share a panel if they differ only in their detector or rumor, such as ``qos.phi.t_d``
+    and ``qos.fixed.t_d``.
 
     Raises PlotError if no run has a value for any of ``metrics``, and MissingExtra if matplotlib is
     not installed.
@@ -132,31 +132,37 @@ def _panels(runs: ManyRuns, metrics: Sequence[str]) -> dict[str, Curves]:
     """Group the metrics' CDF curves into panels, keyed by panel title."""
     groups: dict[str, list[str]] = {}
     for metric in metrics:
-        groups.setdefault(metric.rpartition(".")[2], []).append(metric)
+        groups.setdefault(_split_label(metric)[1], []).append(metric)
     panels: dict[str, Curves] = {}
-    for last, paths in groups.items():
-        unit = unit_of(paths[0])[1]
-        title = (paths[0] if len(paths) == 1 else last) + (f", {unit}" if unit else "")
+    for shared_title, paths in groups.items():
+        title = label_of(paths[0]).heading if len(paths) == 1 else shared_title
         curves = _curves(runs, paths)
         if any(curve.values for curve in curves.values()):
             panels[title] = curves
     return panels
 
 
+def _split_label(key: str) -> tuple[str, str]:
+    """Return what sets a metric's curve apart from others in its panel, and the panel's title."""
+    label = label_of(key)
+    if label.subject:
+        return label.subject, label._replace(subject="").heading
+    parent, _, last = label.words.rpartition(".")
+    return parent, label._replace(words=last).heading
+
+
 def _curves(runs: ManyRuns, paths: Sequence[str]) -> Curves:
-    from splitbrain.search.campaign.sweep_table import flatten_metrics
+    from splitbrain.search.campaign.sweep_metrics import values_by_key
 
     found: Curves = {}
     settings: dict[str, list[dict[str, float]]] = {}
     for row in runs.rows:
-        settings.setdefault(_settings_label(row["settings"]), []).append(
-            flatten_metrics(row["metrics"])
-        )
+        settings.setdefault(_settings_label(row["settings"]), []).append(values_by_key(row))
     for path in paths:
-        scale = unit_of(path)[0]
+        scale = label_of(path).scale
         for setting, rows in settings.items():
             values = [row[path] * scale for row in rows if path in row]
-            words = [path.rpartition(".")[0]] if len(paths) > 1 else []
+            words = [_split_label(path)[0]] if len(paths) > 1 else []
             if setting:
                 words.append(setting)
             found[" ".join(words)] = Curve(values, len(rows))

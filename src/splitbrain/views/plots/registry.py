@@ -17,7 +17,7 @@ from splitbrain.views.plots.single_run_results import RunView, view
 from splitbrain.views.plots.spacetime import spacetime_figure
 from splitbrain.views.plots.style import FORMATS, plot_style, render_formats, save
 from splitbrain.views.plots.suspicion import suspicion_figure
-from splitbrain.views.plots.sweep_figure import sweep_figure
+from splitbrain.views.plots.sweep_figure import most_telling, sweep_figure
 from splitbrain.views.plots.timeline import timeline_figure
 
 if TYPE_CHECKING:
@@ -177,7 +177,8 @@ def plot_many(runs: ManyRuns, kind: str, path: str | Path, metrics: Sequence[str
 
 def multi_run_figure(runs: ManyRuns, kind: str, metrics: Sequence[str] = ()) -> Figure:
     """Draw a campaign or sweep on the current canvas. The arguments are those of `plot_many`."""
-    from splitbrain.search.campaign.sweep_table import choose_metrics, points
+    from splitbrain.search.campaign.sweep_metrics import choose_metrics, choose_shown
+    from splitbrain.search.campaign.sweep_table import points
     from splitbrain.views.plots.goodput import goodput_figure
 
     if kind not in MULTI_RUN_KINDS:
@@ -187,7 +188,9 @@ def multi_run_figure(runs: ManyRuns, kind: str, metrics: Sequence[str] = ()) -> 
         )
     if kind == "goodput":
         return goodput_figure(runs)
-    chosen = choose_metrics(runs.rows, metrics or runs.metrics)
+    wanted = metrics or runs.metrics
+    choose = choose_shown if runs.what == "sweep" else choose_metrics
+    chosen = choose(runs.rows, wanted)
     if not chosen:
         raise PlotError(
             f"nothing to plot: the {runs.what} has no metrics. Add some to the scenario, such as "
@@ -195,4 +198,5 @@ def multi_run_figure(runs: ManyRuns, kind: str, metrics: Sequence[str] = ()) -> 
         )
     if kind == "cdf":
         return distributions_figure(runs, chosen)
-    return sweep_figure(runs, points(runs, runs.rows, chosen), chosen)
+    found = points(runs, runs.rows, chosen)
+    return sweep_figure(runs, found, chosen if wanted else most_telling(found, chosen))

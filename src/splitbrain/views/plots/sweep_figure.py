@@ -1,16 +1,19 @@
-"""Plots a sweep's metrics against its settings, with confidence intervals as error bars."""
+"""Plots a sweep's measures against its settings, with confidence intervals as error bars."""
 
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping, Sequence
-from contextlib import suppress
+import textwrap
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
 from itertools import pairwise
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from splitbrain._runtime.text import pluralize
-from splitbrain.report.number_format import unit_of
+from splitbrain._runtime.text import join_with_and, pluralize
+from splitbrain.report.metric_labels import label_of
+from splitbrain.search.campaign.sweep_table import is_constant, largest_mean
+from splitbrain.search.campaign.sweep_text import describe_faults, format_setting
 from splitbrain.sim.units import (
     UnitError,
     parse_bandwidth,
@@ -18,9 +21,17 @@ from splitbrain.sim.units import (
     parse_probability,
     parse_size,
 )
-from splitbrain.views.plots.canvas import current_canvas
+from splitbrain.views.plots.canvas import current_canvas, ink
 from splitbrain.views.plots.errors import PlotError
-from splitbrain.views.plots.style import MARKERS, add_title_and_note, curve_style, plot_style, save
+from splitbrain.views.plots.style import (
+    DASHES,
+    MARKERS,
+    add_title_and_note,
+    curve_style,
+    plot_style,
+    save,
+    truncate_label,
+)
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -32,13 +43,36 @@ if TYPE_CHECKING:
 
 
 MAX_PANELS = 12
+_MAX_DEFAULT_PANELS = 4  # more would not be legible on a slide
 _MAX_LABELS = 8  # this many tick labels fit side by side under a panel
+_MAX_LABEL_LENGTH = 40
+_MAX_FAULTS = 3
+_SLIDE_SIZE = (6.8, 3.825)
+"""Inches at the base font size, in the ratio 16:9. A figure grows with its font."""
+_SLIDE_STYLE: Any = {
+    "font.size": 15.0,
+    "axes.titlesize": 15.0,
+    "figure.titlesize": 17.5,
+    "legend.fontsize": 13.0,
+    "lines.linewidth": 2.4,
+    "lines.markersize": 8.0,
+}
+
+
+@contextmanager
+def slide_style() -> Iterator[None]:
+    """Apply splitbrain's style with text for a projector, unless the user has chosen a size."""
+    with plot_style():
+        import matplotlib
+
+        with matplotlib.rc_context({} if current_canvas().size else _SLIDE_STYLE):
+            yield
 
 
 def plot_sweep(
     sweep: Sweep | ManyRuns, found: Sequence[Point], metrics: Sequence[str], path: str | Path
 ) -> Path:
-    """Plot a parameter sweep with one panel per metric.
+    """Plot a parameter sweep with one panel per measure or metric, which detectors share.
 
     The first swept setting is the x axis. Each combination of the other settings is a line.
 
@@ -46,86 +80,172 @@ def plot_sweep(
         PlotError: If no setting was varied or no metric has a value.
         MissingExtra: If matplotlib is not installed.
     """
-    with plot_style():
+    with slide_style():
         return save(sweep_figure(sweep, found, metrics), path)
+
+
+def most_telling(found: Sequence[Point], keys: Sequence[str]) -> list[str]:
+    """Reduce the default ``keys`` to the first few panels in which something varies."""
+    panels = _panels(found, keys)
+    varying = [panel for panel in panels if not all(is_constant(found, key) for key in panel)]
+    return [key for panel in (varying or panels)[:_MAX_DEFAULT_PANELS] for key in panel]
+
+
+def _panels(found: Sequence[Point], keys: Sequence[str]) -> list[list[str]]:
+    """Group the keys that have any value. Those that differ only in their detector go together."""
+    panels: dict[tuple[str, float], list[str]] = {}
+    for key in keys:
+        if any(point.cells[key].mean is not None for point in found):
+            label = label_of(key)
+            panels.setdefault((label.words, label.scale), []).append(key)
+    return list(panels.values())
 
 
 def sweep_figure(sweep: Sweep | ManyRuns, found: Sequence[Point], metrics: Sequence[str]) -> Figure:
     """Draw the figure of `plot_sweep`."""
-    seen = [m for m in metrics if any(point.cells[m].mean is not None for point in found)]
-    if not sweep.vary or not seen:
+    wanted = _panels(found, metrics)
+    if not sweep.vary:
         raise PlotError(
-            "nothing to plot: vary a setting (--vary) and choose a metric (--metric), because a "
-            "sweep plot shows a metric against the varied setting"
+            "nothing to plot: vary a setting (--vary), because a sweep plot shows the measures "
+            "against the varied setting"
         )
-    return _figure(sweep, found, seen)
-
-
-def _figure(sweep: Sweep | ManyRuns, found: Sequence[Point], wanted: Sequence[str]) -> Figure:
-    metrics = wanted[:MAX_PANELS]
-    columns = len(metrics) if len(metrics) < 3 else 2 if len(metrics) == 4 else 3
-    rows = -(-len(metrics) // columns)
-    size = (3.4 * columns + 0.6, 2.4 * rows + 1.0)
-    canvas = current_canvas()
-    figure, panels = canvas.subplots(size, [1] * rows, columns, share=False)
-    for axes, metric in zip(panels, metrics, strict=False):
-        _draw(axes, sweep, found, metric)
-    for axes in panels[len(metrics) :]:
+    if not wanted:
+        raise PlotError("nothing to plot: no run of the sweep has a measure or a metric")
+    panels = wanted[:MAX_PANELS]
+    columns = 2 if len(panels) == 4 else min(len(panels), 3)
+    rows = math.ceil(len(panels) / columns)
+    width, height = _SLIDE_SIZE
+    size = width * max(1, columns / 2.5), height * max(1, rows / 2)
+    figure, grid = current_canvas().subplots(size, [1] * rows, columns, share=False)
+    lines = _Lines(sweep, found, panels)
+    for axes, keys in zip(grid, panels, strict=False):
+        _draw(axes, sweep, lines, keys)
+    for axes in grid[: len(panels) - columns]:  # the panel below has the same label
+        axes.set_xlabel("")
+    for axes in grid[len(panels) :]:
         axes.remove()
-    if len(sweep.vary) > 1 and canvas.is_borrowed:
-        panels[0].legend()
-    elif len(sweep.vary) > 1:
-        handles, labels = panels[0].get_legend_handles_labels()
-        figure.legend(handles, labels, loc="outside upper right", ncols=3)
-    text = f"scenario {sweep.name} · {pluralize(len(sweep.seeds), 'seed')}"
-    statistic = "mean with 95 % CI (Student t)" if len(sweep.seeds) > 1 else "one run per point"
-    note = f"{text}\n{statistic} · sweep {sweep.digest}"
-    if any(point.cells[metric].undetected for point in found for metric in metrics):
-        note += "\ndetection times leave out the crashes that were never detected"
-    if len(wanted) > len(metrics):
-        note += f"\n{len(wanted) - len(metrics)} more metrics are not shown: choose with --metric"
-    add_title_and_note(figure, note)
+    lines.add_legend(figure, grid[0])
+    note = "\n".join(_note_lines(sweep, found, panels, omitted=len(wanted) - len(panels)))
+    varied = join_with_and([_setting_name(path) for path, _ in sweep.vary])
+    add_title_and_note(figure, note, f"{sweep.name}: the effect of {varied}")
     return figure
 
 
-def _draw(axes: Axes, sweep: Sweep | ManyRuns, found: Sequence[Point], metric: str) -> None:
+def _note_lines(
+    sweep: Sweep | ManyRuns, found: Sequence[Point], panels: Sequence[list[str]], omitted: int
+) -> Iterator[str]:
+    statistic = "mean with 95 % CI (Student t)" if len(sweep.seeds) > 1 else "one run per point"
+    seeds = pluralize(len(sweep.seeds), "seed")
+    yield f"scenario {sweep.name} · {seeds} · {statistic} · sweep {sweep.digest[:8]}"
+    if sweep.faults:
+        yield describe_faults(sweep.faults, _MAX_FAULTS)
+    cells = [(point, point.cells[key]) for point in found for keys in panels for key in keys]
+    if any(cell.undetected for _, cell in cells):
+        yield "detection times leave out the crashes that were never detected"
+    if any(cell.n < point.runs and not cell.undetected for point, cell in cells):
+        yield "runs in which a measure has no value are left out of its panel"
+    if failed := sum(point.verdicts["violated"] + point.verdicts["error"] for point in found):
+        yield f"{pluralize(failed, 'run')} violated a check or raised an error"
+    if omitted:
+        yield f"{omitted} more metrics are not shown: choose with --metric"
+
+
+class _Lines:
+    """The lines of a sweep's panels, each of which looks the same in every panel.
+
+    There is a line for each combination of the settings other than the first. A panel that several
+    detectors share has these lines for each of them.
+    """
+
+    def __init__(
+        self, sweep: Sweep | ManyRuns, found: Sequence[Point], panels: Sequence[list[str]]
+    ) -> None:
+        first, _ = sweep.vary[0]
+        self.points: dict[str, list[Point]] = {}  # by the label of the other settings
+        for point in found:
+            self.points.setdefault(_line_label(point.settings, first), []).append(point)
+        shared = (key for keys in panels if len(keys) > 1 for key in keys)
+        self._subjects = list(dict.fromkeys(label_of(key).subject for key in shared))
+        self._has_other_settings = len(sweep.vary) > 1
+
+    def style(self, settings: str | None, subject: str | None) -> dict[str, Any]:
+        """Return a line's style. Colours tell the other settings apart, or else the detectors."""
+        is_of_setting = self._has_other_settings and settings is not None
+        setting_number = list(self.points).index(settings) if settings in self.points else 0
+        if subject is None or subject not in self._subjects:
+            if self._subjects:  # a detector's pattern would suggest that the line is its own
+                colour = curve_style(setting_number)["color"] if is_of_setting else ink()
+                return {"color": colour, "linestyle": "-", "marker": "."}
+            return {**curve_style(setting_number), "marker": MARKERS[setting_number % len(MARKERS)]}
+        number = self._subjects.index(subject)
+        colour = curve_style(setting_number if self._has_other_settings else number)["color"]
+        return {
+            "color": ink() if settings is None and self._has_other_settings else colour,
+            "linestyle": DASHES[number % len(DASHES)],
+            "marker": MARKERS[number % len(MARKERS)],
+        }
+
+    def add_legend(self, figure: Figure, first_panel: Axes) -> None:
+        """Explain the styles beside the panels, or within the first if the figure is the user's."""
+        from matplotlib.lines import Line2D
+
+        styles = [(subject, self.style(None, subject)) for subject in self._subjects]
+        if self._has_other_settings:
+            styles += [(settings, self.style(settings, None)) for settings in self.points]
+        if not styles:
+            return
+        labels = [textwrap.fill(label, _MAX_LABEL_LENGTH // 2 + 4) for label, _ in styles]
+        handles = [Line2D([], [], **style) for _, style in styles]
+        if current_canvas().is_borrowed:
+            first_panel.legend(handles, labels)
+        else:
+            figure.legend(handles, labels, loc="outside right center")
+
+
+def _draw(axes: Axes, sweep: Sweep | ManyRuns, lines: _Lines, keys: Sequence[str]) -> None:
     first, values = sweep.vary[0]
-    scale, unit = unit_of(metric)
-    lines: dict[str, list[Point]] = {}
+    found = [point for line in lines.points.values() for point in line]
+    label = label_of(keys[0]).fitted_to(largest_mean(found, keys))
     ticks, spacing = _x_positions(values)
-    cells = [point.cells[metric] for point in found]
+    cells = [point.cells[key] for point in found for key in keys]
     has_bars = any(cell.interval and cell.interval.low < cell.interval.high for cell in cells)
 
     def position(point: Point) -> float:
         return ticks[values.index(point.settings[first])]
 
-    for point in sorted(found, key=position):
-        lines.setdefault(_line_label(point.settings, first), []).append(point)
-    for number, (label, line) in enumerate(lines.items()):
-        shown = [point for point in line if point.cells[metric].mean is not None]
-        offset = _x_offset(number, len(lines)) if has_bars else 0.0
-        places = [position(point) + offset for point in shown]
-        means = [(point.cells[metric].mean or 0.0) * scale for point in shown]
+    drawn = [(settings, key) for key in keys for settings in lines.points]
+    for number, (settings, key) in enumerate(drawn):
+        line = sorted(lines.points[settings], key=position)
+        offset = _x_offset(number, len(drawn)) if has_bars else 0.0
+        means = [point.cells[key].mean for point in line]
+        subject = label_of(key).subject if len(keys) > 1 else None
         axes.errorbar(
-            places,
-            means,
-            yerr=_error_bars(shown, metric, scale) if has_bars else None,
-            **curve_style(number),
-            marker=MARKERS[number % len(MARKERS)],
-            markersize=4.5,
+            [position(point) + offset for point in line],
+            [math.nan if mean is None else mean * label.scale for mean in means],
+            yerr=_error_bars(line, key, label.scale) if has_bars else None,
+            **lines.style(settings, subject),
             capsize=3,
             elinewidth=1.0,
-            label=label,
+            label=", ".join(filter(None, (subject, settings))),
         )
-    axes.set_xticks(ticks, [str(value) for value in values])
+    axes.set_xticks(ticks, [_value_label(value) for value in values])
     axes.set_xlim(-0.35, len(values) - 0.65)
     axes.margins(y=0.15)
     if not any(cell.has_negative for cell in cells):
-        bottom, top = axes.get_ylim()
-        axes.set_ylim(bottom=max(bottom, -0.03 * top))  # just enough room for a marker at zero
-    axes.set_xlabel(f"{first} ({spacing})" if spacing else first)
-    axes.set_title(metric + (f", {unit}" if unit else ""), loc="left")
-    axes.ticklabel_format(axis="y", useOffset=False)
+        top = 1.12 * axes.dataLim.y1 or 1
+        axes.set_ylim(-0.04 * top, top)  # from zero, with just enough room for a marker there
+    name = _setting_name(first)
+    axes.set_xlabel(f"{name} ({spacing})" if spacing else name)
+    axes.set_title((label if len(keys) == 1 else label._replace(subject="")).heading, loc="left")
+    axes.yaxis.set_major_formatter(lambda value, _: f"{value:,.10g}")
+
+
+def _setting_name(path: str) -> str:
+    return path.removeprefix("parameters.").removeprefix("detectors.")
+
+
+def _value_label(value: object) -> str:
+    return truncate_label(format_setting(value), _MAX_LABEL_LENGTH)
 
 
 def _x_positions(values: Sequence[Any]) -> tuple[list[float], str]:
@@ -160,12 +280,13 @@ def _parse_quantities(values: Sequence[Any]) -> list[float]:
 
 
 def _line_label(settings: Mapping[str, Any], first: str) -> str:
-    return ", ".join(f"{path}={value}" for path, value in settings.items() if path != first)
+    others = (path for path in settings if path != first)
+    return ", ".join(f"{_setting_name(path)}={format_setting(settings[path])}" for path in others)
 
 
 def _x_offset(number: int, count: int) -> float:
     """Return a small x offset for line ``number``, so that error bars do not overlap."""
-    return 0.06 * (number - (count - 1) / 2)
+    return min(0.06, 0.3 / count) * (number - (count - 1) / 2)
 
 
 def _error_bars(points: Sequence[Point], metric: str, scale: float) -> list[list[float]]:

@@ -1,0 +1,90 @@
+"""Computes a finished run's measures from what it did, whatever metrics its scenario lists.
+
+The scenario is left alone, because its ``metrics`` are part of the trace's digest. Every run of a
+sweep is measured, so a family of metrics is skipped unless the run has its observations.
+"""
+
+from __future__ import annotations
+
+import warnings
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any
+
+from splitbrain.protocols.contract import kind_of
+from splitbrain.scenarios.checks.checker_inputs import detector_names, is_bundled
+from splitbrain.scenarios.checks.contracts import METRIC_CONTRACTS, is_measurable
+from splitbrain.scenarios.checks.leadership import ROLE_MONITOR
+from splitbrain.scenarios.checks.metrics import METRICS, detector_records
+from splitbrain.scenarios.runs.measures import DETECTORS, MEASURED_FAMILIES, measures_from
+from splitbrain.sim.check.availability import first_fault_us
+from splitbrain.sim.check.elections import BECAME, Elections
+from splitbrain.sim.check.qos import count_detections_and_mistakes
+
+if TYPE_CHECKING:
+    from splitbrain.scenarios.runs.result import RunResult
+
+
+def measures_of(run: RunResult) -> dict[str, float]:
+    """Return a run's measures, with times in seconds."""
+    one_of_each_class = {type(seen): seen for _, _, seen, _ in run.observations}
+    emitted = {kind_of(seen) for seen in one_of_each_class.values()}
+    metrics: dict[str, Any] = {"network": {"sent": run.cluster.network.sent}}
+    for family in MEASURED_FAMILIES:
+        metrics[family] = run.metrics.get(family) or _compute(run, family, emitted)
+    measures = measures_from(metrics)
+    if measures.get("unavailable_s") == 0 and _lacks_typical_latency(run):
+        del measures["unavailable_s"]
+    return measures
+
+
+def _lacks_typical_latency(run: RunResult) -> bool:
+    """Return whether all successful requests may have waited for one outage.
+
+    A single request that takes 2 s may be slow or blocked, so it cannot show that there was none.
+    """
+    served = [
+        request for request in run.history if request.outcome and request.outcome.kind == "ok"
+    ]
+    if run.scenario.unavailable_after_us is not None or not served:
+        return False
+    first_success_us = min(request.completed_us or 0 for request in served)
+    if any(request.invoked_us >= first_success_us for request in served):
+        return False
+    fault_us = first_fault_us(run.fault_records)
+    return fault_us is not None and fault_us < first_success_us
+
+
+def _compute(run: RunResult, family: str, emitted: set[str]) -> Mapping[str, Any]:
+    if family == "elections":
+        return _elections(run, emitted)
+    if family == "operations":
+        return METRICS[family](run) if run.history else {}
+    has_observations = not emitted.isdisjoint(METRIC_CONTRACTS[family].shapes)
+    if has_observations and not is_measurable(run, family):
+        return {}
+    if family == DETECTORS:  # a detector that never suspects anybody emits nothing
+        return _detectors(run)
+    return METRICS[family](run) if has_observations else {}
+
+
+def _elections(run: RunResult, emitted: set[str]) -> Mapping[str, Any]:
+    monitor = run.attached.get(ROLE_MONITOR)
+    has_leader_events = BECAME in emitted or (monitor is not None and bool(monitor.events))
+    if has_leader_events and (metric := METRICS["elections"](run)):
+        return metric
+    # A run that never elects a leader is the worst case, so a mean over seeds must include it.
+    would_see_leader = is_bundled(run.scenario) or (monitor is not None and monitor.is_watching)
+    if would_see_leader and "leader" in run.scenario.kinds.roles:
+        return Elections((), run.end_us).to_json()
+    return {}
+
+
+def _detectors(run: RunResult) -> Mapping[str, Any]:
+    # Advice on how to declare a detector is for those who check it or list its metrics.
+    with warnings.catch_warnings(action="ignore"):
+        by_detector = detector_records(run) if detector_names(run) else {}
+    return {
+        name: count_detections_and_mistakes(records)
+        for name, records in by_detector.items()
+        if records
+    }

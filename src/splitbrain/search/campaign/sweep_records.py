@@ -1,0 +1,89 @@
+"""A sweep's runs as flat records, for a data frame or a spreadsheet."""
+
+from __future__ import annotations
+
+import csv
+import io
+import math
+from collections.abc import Callable, Iterator, Sequence
+from typing import Any
+
+from splitbrain.report.metric_labels import label_of
+from splitbrain.search.campaign.sweep_metrics import available_measures, values_by_key
+from splitbrain.search.campaign.sweep_text import format_setting
+from splitbrain.sim.campaign.result_store import Row
+from splitbrain.sim.units import UnitError, parse_duration, parse_probability
+
+CSV_START = '"seed","verdict"'.encode("utf-8-sig")
+"""The first bytes of `to_csv`, by which a later sweep knows that it may replace the file."""
+_FORMULA_STARTS = ("=", "+", "-", "@")
+_QUANTITIES: dict[str, Callable[[Any], float]] = {
+    "_s": lambda value: parse_duration(value) / 1e6,
+    "_share": parse_probability,
+}
+
+
+def records(rows: Sequence[Row], keys: Sequence[str] = ()) -> Iterator[dict[str, Any]]:
+    """Yield a dict of scalars for each run, with all measures and the metrics among ``keys``.
+
+    All dicts have the same keys, and a value that a run lacks is NaN. Times are in seconds.
+    """
+    table = {"seed": [row["seed"] for row in rows], "verdict": [row["verdict"] for row in rows]}
+
+    def add(name: str, column: list[Any]) -> None:
+        while name in table:  # a user's parameter may be called messages, for example
+            name += "_"
+        table[name] = column
+
+    settings = {
+        name: [row["settings"][name] for row in rows]
+        for name in (rows[0]["settings"] if rows else ())
+    }
+    for name, column in settings.items():
+        add(name, [format_setting(one) if isinstance(one, list | dict) else one for one in column])
+    for name, column in settings.items():
+        for suffix, numbers in _as_quantities(column):
+            add(name + suffix, numbers)
+    values = [values_by_key(row) for row in rows]
+    for key in dict.fromkeys((*available_measures(rows), *keys)):
+        column = [found.get(key, math.nan) for found in values]
+        label = label_of(key)
+        if label.unit == "s" and label.scale != 1:  # a metric's path, in µs
+            name = ".".join(part.removesuffix("_us") for part in key.split("."))
+            add(f"{name}_s", [value / 1e6 for value in column])
+        else:
+            add(key, column)
+    for cells in zip(*table.values(), strict=True):
+        yield dict(zip(table, cells, strict=True))
+
+
+def _as_quantities(column: Sequence[Any]) -> Iterator[tuple[str, list[float]]]:
+    """Convert a setting's values to numbers, if they are durations or percentages in text."""
+    if not any(isinstance(value, str) for value in column):
+        return
+    for suffix, parse in _QUANTITIES.items():
+        try:
+            numbers = [parse(value) for value in column]
+        except UnitError:
+            continue
+        yield suffix, numbers
+        return
+
+
+def to_csv(rows: Sequence[Row], keys: Sequence[str] = ()) -> bytes:
+    """Format the `records` as CSV, with a byte order mark so that Excel reads it as UTF-8."""
+    found = list(records(rows, keys))
+    text = io.StringIO()
+    writer = csv.writer(text, quoting=csv.QUOTE_NONNUMERIC)
+    writer.writerow(map(_csv_cell, found[0] if found else ("seed", "verdict")))
+    writer.writerows(map(_csv_cell, record.values()) for record in found)
+    return text.getvalue().encode("utf-8-sig", "backslashreplace")
+
+
+def _csv_cell(value: object) -> object:
+    if value is None or (isinstance(value, float) and math.isnan(value)):
+        return ""
+    # A spreadsheet evaluates such text as a formula even within quotes, but not after a '.
+    if isinstance(value, str) and value.lstrip().startswith(_FORMULA_STARTS):
+        return f"'{value}"
+    return value

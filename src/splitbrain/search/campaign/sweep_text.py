@@ -1,0 +1,161 @@
+"""A sweep's summary as text: a line per combination of settings, and a column per measure."""
+
+from __future__ import annotations
+
+import json
+import math
+import textwrap
+from collections.abc import Iterator, Mapping, Sequence
+from typing import NamedTuple
+
+from splitbrain._runtime.text import join_first, pluralize
+from splitbrain.report.metric_labels import Label, label_of
+from splitbrain.report.number_format import NOTHING
+from splitbrain.report.sanitize import one_line
+from splitbrain.report.table import columns
+from splitbrain.search.campaign.sweep_table import Point, is_constant, largest_mean
+
+_WIDTH = 100
+_MIN_HEADING_WIDTH = 16
+_MAX_FAULTS = 5
+
+
+class Column(NamedTuple):
+    """A column of a sweep's table, with a cell for each combination of settings."""
+
+    heading: str
+    cells: list[str]
+
+
+def describe_seeds(seeds: Sequence[int]) -> str:
+    """Say what the numbers of a sweep with these seeds are."""
+    if len(seeds) == 1:
+        return f"one run each, with seed {seeds[0]}"
+    return f"mean of {len(seeds):,} seeds ± 95 % confidence interval"
+
+
+def describe_faults(faults: Sequence[str], limit: int = _MAX_FAULTS) -> str:
+    """List the faults in effect, which often outweigh the varied setting; "" if there are none."""
+    return f"faults: {one_line(join_first(faults, limit, '; '))}" if faults else ""
+
+
+def format_setting(value: object) -> str:
+    """Format the value of a setting as a scenario would have it."""
+    return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
+
+
+def summary_lines(
+    name: str,
+    seeds: Sequence[int],
+    faults: Sequence[str],
+    found: Sequence[Point],
+    keys: Sequence[str],
+) -> Iterator[str]:
+    """Yield a sweep's heading, its faults and its `table`."""
+    yield f"{name}: {describe_seeds(seeds)}"
+    yield from _wrapped(describe_faults(faults))
+    if found:
+        yield from ("", *table(found, keys).splitlines())
+
+
+def table(found: Sequence[Point], keys: Sequence[str]) -> str:
+    """Format the measures or metrics ``keys``. Those that are equal in all runs share one line."""
+    if not found:
+        return ""
+    settings = setting_columns(found)
+    verdicts = Column("verdicts", [_counts(point.verdicts) for point in found])
+    blocks = [[*settings]]
+    for column in (*value_columns(found, keys), verdicts):
+        is_full = sum(map(_width, (*blocks[-1], column))) > _WIDTH
+        if is_full and len(blocks[-1]) > len(settings):
+            blocks.append([*settings])
+        blocks[-1].append(column)
+    paragraphs = [*map(_block_lines, blocks), _wrapped(describe_constants(found, keys))]
+    return "\n\n".join("\n".join(lines) for lines in paragraphs if lines)
+
+
+def setting_columns(found: Sequence[Point]) -> list[Column]:
+    """Return a column for each varied setting."""
+    return [
+        Column(name, [format_setting(point.settings[name]) for point in found])
+        for name in found[0].settings
+    ]
+
+
+def value_columns(found: Sequence[Point], keys: Sequence[str]) -> Iterator[Column]:
+    """Yield a column with cells such as ``352 ± 41`` for each key, unless it is constant."""
+    for key in keys:
+        if is_constant(found, key):
+            continue
+        label = label_of(key)
+        # The columns of several detectors are compared with each other, so they share a unit.
+        alike = [other for other in keys if label_of(other).words == label.words]
+        label = label.fitted_to(largest_mean(found, alike))
+        places = _decimal_places(found, key, label)
+        yield Column(label.heading, [_cell(point, key, label.scale, places) for point in found])
+
+
+def describe_constants(found: Sequence[Point], keys: Sequence[str]) -> str:
+    """List the values that are equal in all runs; return "" if there are none."""
+    values = {key: found[0].cells[key].mean or 0 for key in keys if is_constant(found, key)}
+    texts = []
+    for key, value in values.items():
+        label = label_of(key)
+        alike = (other for other in keys if label_of(other).words == label.words)
+        if all(values.get(other) == value for other in alike):  # it holds for every detector
+            label = label._replace(subject="")
+        texts.append(label.with_value(value))
+    return f"the same in every run: {'; '.join(dict.fromkeys(texts))}" if texts else ""
+
+
+def _decimal_places(found: Sequence[Point], key: str, label: Label) -> int:
+    """Return the places that give three digits to the smallest mean, and at most six to any."""
+    cells = [point.cells[key] for point in found]
+    means = [abs(cell.mean) * label.scale for cell in cells if cell.mean]
+    means = [mean for mean in means if math.isfinite(mean)]
+    is_exact = not any(cell.interval for cell in cells)
+    if not means or (is_exact and all(mean % 1 == 0 for mean in means)):
+        return 0
+    smallest, largest = (math.floor(math.log10(pick(means))) for pick in (min, max))
+    return max(0, min(2 - smallest, 5 - largest))
+
+
+def _cell(point: Point, key: str, scale: float, places: int) -> str:
+    cell = point.cells[key]
+    text = NOTHING if cell.mean is None else f"{cell.mean * scale:,.{places}f}"
+    if cell.mean is not None and cell.interval is not None:
+        # The interval of a proportion may be cut off on one side.
+        half_width = max(cell.interval.high - cell.mean, cell.mean - cell.interval.low)
+        text += f" ± {half_width * scale:,.{places}f}"
+    if 0 < cell.n < point.runs:
+        text += f" ({cell.n:,} of {pluralize(point.runs, 'run')})"
+    if cell.undetected:
+        text += f" ({cell.undetected:,} missed)"
+    return text
+
+
+def _heading_lines(column: Column) -> list[str]:
+    width = max(_MIN_HEADING_WIDTH, *map(len, column.cells))
+    return textwrap.wrap(column.heading, width, break_long_words=False, break_on_hyphens=False)
+
+
+def _width(column: Column) -> int:
+    return 2 + max(map(len, (*_heading_lines(column), *column.cells)))
+
+
+def _block_lines(block: Sequence[Column]) -> list[str]:
+    headings = [_heading_lines(column) for column in block]
+    height = max(map(len, headings))
+    padded = [
+        [""] * (height - len(heading)) + heading + column.cells
+        for heading, column in zip(headings, block, strict=True)
+    ]
+    return columns(zip(*padded, strict=True), wrap=False)
+
+
+def _wrapped(text: str) -> list[str]:
+    return textwrap.wrap(text, _WIDTH, subsequent_indent="  ", break_on_hyphens=False)
+
+
+def _counts(verdicts: Mapping[str, int]) -> str:
+    return ", ".join(f"{count} {name}" for name, count in verdicts.items() if count)

@@ -1,0 +1,100 @@
+"""What a sweep or a run gives in Python: text, data frames, plots and advice."""
+
+import copy
+import math
+import pickle
+
+import pytest
+
+import splitbrain as sb
+from splitbrain.scenarios import runner
+
+pytestmark = pytest.mark.moderate
+
+HEARTBEAT = {
+    "protocol": "heartbeat",
+    "parameters": {"first_beat": "0s"},
+    "nodes": 3,
+    "link": "10ms",
+    "duration": "10s",
+    "faults": [{"at": "4500ms", "crash": "n3"}],
+    "checks": [{"strong-completeness": {"bound": "5s"}}],
+}
+
+
+@pytest.fixture(scope="module")
+def result():
+    return sb.sweep(HEARTBEAT, {"timeout": ["2s", "3s"], "link.loss": ["0%"]}, seeds=2)
+
+
+def test_a_data_frame_has_a_row_per_run_and_scalar_columns(result):
+    frame = pytest.importorskip("pandas").DataFrame(result)
+    assert list(frame.columns) == [
+        *("seed", "verdict", "timeout", "link.loss", "timeout_s", "link.loss_share"),
+        *("detection_time_s", "false_suspicions", "missed_crashes", "messages"),
+    ]
+    # The last heartbeat arrives at 4.01 s, which is 0.49 s before the crash.
+    means = frame.groupby("timeout_s")["detection_time_s"].mean()
+    assert (len(frame), means.to_dict()) == (4, pytest.approx({2: 1.51, 3: 2.51}))
+
+
+def test_the_summary_has_the_measures_beside_the_metrics(result):
+    point = result.summary["points"][0]
+    assert point["measures"]["detection_time_s"] == {"n": 2, "mean": 1.51, "interval": None}
+    assert (point["metrics"], result.metrics) == ({}, ())
+
+
+def test_text_and_html_have_the_table_and_the_faults(result):
+    for shown in (str(result), result._repr_html_()):
+        for part in ("1.51", "n3 crashes at 4.5s", "the same in every run: false suspicions 0"):
+            assert part in shown
+    assert "\n" not in repr(result)
+
+
+def test_a_path_in_microseconds_becomes_a_column_in_seconds():
+    (record,) = sb.sweep(HEARTBEAT, {}, seeds=1, metrics="qos.t_d")
+    assert record["qos.t_d_s"] == record["detection_time_s"] == 2.51
+
+
+def test_a_value_that_a_run_lacks_is_nan():
+    records = list(sb.sweep(HEARTBEAT, {"faults": [[], HEARTBEAT["faults"]]}, seeds=1))
+    assert math.isnan(records[0]["detection_time_s"]) and records[0]["faults"] == "[]"
+    assert records[0].keys() == records[1].keys()
+
+
+def test_numpy_values_can_be_varied():
+    nodes = pytest.importorskip("numpy").arange(3, 5)
+    assert [one["nodes"] for one in sb.sweep(HEARTBEAT, {"nodes": nodes}, seeds=1)] == [3, 4]
+
+
+def test_values_in_a_keyword_are_shown_as_the_dict_to_write():
+    with pytest.raises(sb.ArgumentError, match=r"\{'link.loss': \[0, 0.1\]\}"):
+        sb.sweep(HEARTBEAT, link__loss=[0, 0.1])
+
+
+def test_a_wrong_attribute_names_the_right_way(result):
+    with pytest.raises(AttributeError, match=r"'to_pandas'; pandas.DataFrame\(result\)"):
+        result.to_pandas()
+    with pytest.raises(AttributeError, match=r"'detection_time'.* run\.measures"):
+        _ = sb.run(HEARTBEAT).detection_time
+    assert pickle.loads(pickle.dumps(result)) == copy.copy(result) == result
+
+
+@pytest.mark.slow
+def test_a_sweep_and_its_figure_render_themselves(result):
+    pytest.importorskip("matplotlib")
+    assert result.plot().png.startswith(b"\x89PNG")
+    figure = sb.figure(result)
+    assert [axes.get_title("left") for axes in figure.axes] == ["time to detect a crash (s)"]
+    assert figure._repr_png_().startswith(b"\x89PNG")
+
+
+@pytest.mark.parametrize("trace", [True, False])
+def test_printing_a_failing_run_simulates_nothing_and_spoils_no_explanation(monkeypatch, trace):
+    run, untouched = (sb.run(HEARTBEAT, timeout="9s", trace=trace) for _ in range(2))
+    started = []
+    with monkeypatch.context() as patch:
+        patch.setattr(runner, "begin", lambda *arguments, **options: started.append(arguments))
+        assert "VIOLATED: strong-completeness" in str(run)
+    assert not started
+    assert str(sb.explain(run)) == str(sb.explain(untouched))
