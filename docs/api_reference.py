@@ -99,8 +99,9 @@ INTRODUCTION = """\
 <!-- fmt:off -->
 
 `sb` stands for `import splitbrain as sb`, and `testing` for `splitbrain.testing`.
-Scenario dicts have the keys of [scenario files](faults.md). Functions print nothing, and store
-results only if given `out`.
+Scenario dicts have the keys of [scenario files](faults.md). Functions store results only if
+given `out`. They print nothing, except that they say on stderr what `nemesis: auto` chose for a
+campaign, and what `runtime: auto` chose for a command.
 
 Most programs need only the [essentials](#essentials), which are documented in full.
 Many of the [other names](#all-other-names) have only a summary here, and `help(sb.NAME)` prints the

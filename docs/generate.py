@@ -27,6 +27,7 @@ from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.loader import groups, read_raw
 from splitbrain.scenarios.process.registry import PROTOCOLS
 from splitbrain.scenarios.process.system_model import describe_crashes, describe_network
+from splitbrain.scenarios.runs.measures import MEASURES
 from splitbrain.sim.check.replicated_log import RULES
 from splitbrain.sim.programs.linux.syscalls import table as system_calls
 
@@ -73,6 +74,15 @@ def metric_table() -> str:
         for name, measure in METRICS.items()
     )
     return table(("metric", "purpose"), rows)
+
+
+def measure_table() -> str:
+    rows = []
+    for name, measure in MEASURES.items():
+        shown_name = f"**`{name}`**" if measure.is_main else f"`{name}`"
+        family = f"`{measure.family}`" if measure.family in METRICS else ""
+        rows.append((shown_name, family, measure.text))
+    return table(("measure", "family", "definition"), rows)
 
 
 def invariant_table() -> str:
@@ -163,6 +173,7 @@ BLOCKS: dict[str, dict[str, Callable[[], str]]] = {
     },
     "histories.md": {"generated anomalies": check_reference.anomaly_table},
     "library.md": {"generated scenarios": scenario_tables},
+    "measures.md": {"generated measures": measure_table},
     "programs-host.md": PROGRAM_BLOCKS,
     "protocols.md": {
         "generated assumptions": assumption_table,

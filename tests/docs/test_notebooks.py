@@ -17,6 +17,7 @@ pytestmark = pytest.mark.moderate
 ROOT = Path(__file__).resolve().parents[2]
 NOTEBOOKS = sorted((ROOT / "docs" / "notebooks").glob("*.ipynb"))
 BYTES_MAX = 1_000_000
+ENDS_IN_A_PLOT = re.compile(r"\.(plot|figure)\(.*\)$")
 
 
 def outputs(notebook: Any) -> list[list[dict[str, Any]]]:
@@ -31,8 +32,9 @@ def output_text(output: dict[str, Any]) -> str:
     return re.sub(r"<PlotResult [^>]+>|digest \w+", "", text)
 
 
-def test_both_notebooks_exist() -> None:
-    assert [path.stem for path in NOTEBOOKS] == ["detector-trade-off", "split-brain"]
+def test_all_notebooks_exist() -> None:
+    names = ["detector-trade-off", "measure-and-compare", "split-brain"]
+    assert [path.stem for path in NOTEBOOKS] == names
 
 
 @pytest.mark.parametrize("path", NOTEBOOKS, ids=lambda path: path.stem)
@@ -46,13 +48,19 @@ def test_stored_notebook_is_small_and_has_outputs(path: Path) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("path", long_except(NOTEBOOKS[-1:], NOTEBOOKS), ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", long_except(NOTEBOOKS[1:], NOTEBOOKS), ids=lambda path: path.stem)
 def test_reexecution_reproduces_the_stored_outputs(path: Path) -> None:
     pytest.importorskip("nbclient", reason="notebooks need the extra docs")
+    if "import pandas" in path.read_text(encoding="utf-8"):
+        pytest.importorskip("pandas", reason="this notebook needs the extra docs")
     from docs.execute import execute_notebook
 
     stored = outputs(json.loads(path.read_text(encoding="utf-8")))
-    fresh = outputs(execute_notebook(path))
+    notebook = execute_notebook(path)
+    fresh = outputs(notebook)
+    for cell in notebook["cells"]:
+        if cell["cell_type"] == "code" and ENDS_IN_A_PLOT.search(cell["source"]):
+            assert "image/png" in cell["outputs"][-1]["data"], cell["source"]
     assert [[*map(output_text, cell)] for cell in fresh] == [
         [*map(output_text, cell)] for cell in stored
     ]
