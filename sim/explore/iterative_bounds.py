@@ -11,6 +11,7 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Any
 
+from splitbrain._runtime.text import pluralize
 from splitbrain.sim.check.result import Violated
 from splitbrain.sim.explore.explorer import explore
 from splitbrain.sim.explore.model import Model
@@ -51,7 +52,7 @@ def explore_with_growing_bounds(
             if on_completed is not None:
                 on_completed(completed)
         coverage = "every state" if found.exhausted else f"incomplete: {found.why_not_exhausted}"
-        notes.append(f"with timeouts {timeouts}: {found.unique:,} states, {coverage}")
+        notes.append(f"with timeouts {timeouts}: {pluralize(found.unique, 'state')}, {coverage}")
     bounds = dict(found.bounds)
     if is_conclusive:
         bounds.pop("timeouts", None)

@@ -6,6 +6,8 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass
 
+from splitbrain._runtime.text import pluralize
+
 Progress = Callable[[int, int, int], None]
 """A callback that periodically receives the distinct states, transitions and depth so far."""
 
@@ -44,3 +46,9 @@ class Budget:
         """Raise `BudgetExhausted` at the time limit."""
         if self.time_s is not None and self.elapsed_seconds() > self.time_s:
             raise BudgetExhausted(f"search budget of {self.time_s:g} s exhausted")
+
+
+def describe_depth_limit(depth: int, unexpanded: int) -> str:
+    """Say that a breadth-first search stopped at its limit on depth."""
+    states = pluralize(unexpanded, "state")
+    return f"depth limit of {pluralize(depth, 'step')} reached, {states} unexpanded"

@@ -20,7 +20,7 @@ from multiprocessing.connection import Connection, wait
 
 from splitbrain._runtime.gc_tuning import rare_gc
 from splitbrain.sim.check.result import Result
-from splitbrain.sim.explore.limits import Budget, BudgetExhausted
+from splitbrain.sim.explore.limits import Budget, BudgetExhausted, describe_depth_limit
 from splitbrain.sim.explore.model import Model
 from splitbrain.sim.explore.properties import Property
 from splitbrain.sim.explore.property_checker import PropertyChecker
@@ -199,7 +199,7 @@ class _Coordinator:
             return str(spent)
         if self.budget.depth is not None and self.depth >= self.budget.depth:
             waiting = sum(report.fresh for report in reports)
-            return f"depth limit of {self.budget.depth} steps reached, {waiting} states unexpanded"
+            return describe_depth_limit(self.budget.depth, waiting)
         return ""
 
     def stop_workers(self) -> None:

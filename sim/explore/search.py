@@ -12,7 +12,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from itertools import islice
 
-from splitbrain.sim.explore.limits import Budget, BudgetExhausted
+from splitbrain.sim.explore.limits import Budget, BudgetExhausted, describe_depth_limit
 from splitbrain.sim.explore.property_checker import PropertyChecker
 from splitbrain.sim.explore.state import State
 from splitbrain.sim.explore.state_space import EncodedState, StateSpace
@@ -113,9 +113,7 @@ def breadth_first_search(search: SearchState) -> None:
     budget, space, checker = search.budget, search.space, search.checker
     while level and not checker.has_violation():
         if budget.depth is not None and search.depth >= budget.depth:
-            raise BudgetExhausted(
-                f"depth limit of {budget.depth} steps reached, {len(level)} states unexpanded"
-            )
+            raise BudgetExhausted(describe_depth_limit(budget.depth, len(level)))
         following: list[EncodedState] = []
         for place, code in enumerate(level):
             if not place % BUDGET_CHECK_INTERVAL:

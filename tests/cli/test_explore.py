@@ -44,10 +44,10 @@ def lock(folder: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 @pytest.mark.slow
 def test_a_bounded_raft_election_is_exhausted(splitbrain: Splitbrain) -> None:
-    done = splitbrain(*ELECTION)
+    done = splitbrain(*ELECTION, "--verbose")
     assert done.exit_code == 0
     lines = done.stdout.splitlines()
-    assert lines[0] == "OK: one leader a term, one entry an index"
+    assert lines[2] == "HOLDS: one leader a term, one entry an index"
     assert "  holds in all 3655 states" in lines
     assert any("nodes 3, network multiset, timeouts 1, messages 3" in line for line in lines)
     assert "  exhausted     every state within these bounds was visited" in lines
@@ -65,13 +65,43 @@ def test_the_result_does_not_depend_on_the_worker_count(splitbrain: Splitbrain) 
     assert (one.exit_code, one.stdout) == (two.exit_code, two.stdout)
 
 
-def test_a_counterexample_is_printed_step_by_step(splitbrain: Splitbrain, lock: Path) -> None:
+def test_a_counterexample_is_printed_once_with_its_bounds(
+    splitbrain: Splitbrain, lock: Path
+) -> None:
     done = splitbrain("explore", lock, "--invariant", "hasty_lock:one_holder")
+    assert (done.exit_code, done.stderr) == (1, "")
+    lines = done.stdout.splitlines()
+    assert lines[2].startswith("VIOLATED: hasty_lock:one_holder")
+    assert [line.split()[:4] for line in lines if "Claim" in line and "holds" in line] == [
+        ["0.001s", "n1", "invokes", "Claim;"],
+        [">", "0.002s", "n2", "invokes"],
+    ]
+    assert any(line.startswith("  bounds: nodes") for line in lines)
+    assert "not explored: the scenario's faults" in done.stdout
+    assert "not explored: the check linearizable" in done.stdout
+    assert "fingerprints" not in done.stdout
+
+
+def test_a_core_protocol_without_properties_means_its_demo(splitbrain: Splitbrain) -> None:
+    for words in ((), ("--set", "nodes=4"), ("--set", "link=1ms")):
+        done = splitbrain("explore", "2pc", "--depth", "1", *words)
+        assert done.exit_code == 4
+        assert done.stdout.startswith("demo-two-phase-commit (model checking)\n\nINCONCLUSIVE: AC1")
+        assert "1 step reached, 1 state unexpanded" in " ".join(done.stdout.split())
+
+
+def test_a_core_protocol_with_an_invariant_runs_alone(splitbrain: Splitbrain, lock: Path) -> None:
+    done = splitbrain("explore", "2pc", "--invariant", "hasty_lock:always_true", "--json")
+    assert json.loads(done.stdout)["bounds"]["nodes"] == 3
+
+
+def test_verbose_prints_a_counterexample_step_by_step(splitbrain: Splitbrain, lock: Path) -> None:
+    done = splitbrain("explore", lock, "--invariant", "hasty_lock:one_holder", "--verbose")
     assert done.exit_code == 1
-    assert done.stdout.splitlines()[:11] == [
+    assert done.stdout.splitlines()[2:13] == [
         "VIOLATED: hasty_lock:one_holder",
         "  hasty_lock:one_holder: n1 and n2 hold it, after 2 steps",
-        "UNKNOWN: linearizable",
+        "INCONCLUSIVE: linearizable",
         ANY,
         "",
         "steps to the violation: hasty_lock:one_holder",
@@ -90,11 +120,11 @@ def test_a_seeded_bug_is_found_and_the_correct_protocol_passes(splitbrain: Split
     """Two candidates that already voted for themselves also vote for each other, in 6 steps."""
     words = (
         "explore", "hunt-bare-raft", "--nodes", "3", "--timeouts", "1", "--messages", "6",
-        "--limit", "current_term=1", "--clients", "0",
+        "--limit", "current_term=1", "--clients", "0", "--verbose",
     )  # fmt: skip
     right, wrong = splitbrain(*words), splitbrain(*words, "--mistake", "votes-twice")
     assert (right.exit_code, wrong.exit_code) == (0, 1)
-    assert "OK: somebody leads" in right.stdout
+    assert "HOLDS: somebody leads" in right.stdout
     assert "election safety (§5.2): n1 and n2 led term 1, after 6 steps" in wrong.stdout
     assert "  6. deliver n1 → n2: VoteReply(term=1, granted=True)" in wrong.stdout
     assert "  states        2,524 distinct, to depth 15" in right.stdout
@@ -130,7 +160,7 @@ def test_a_true_invariant_exits_with_0(splitbrain: Splitbrain, lock: Path) -> No
 def test_a_pass_lists_the_unsupported_checks(splitbrain: Splitbrain, lock: Path) -> None:
     lock.write_text(LOCK.replace("linearizable", "{eventual-leader: {bound: 1s}}"))
     done = splitbrain("explore", lock, "--invariant", "hasty_lock:always_true")
-    assert done.exit_code == 0 and "NOT CHECKED: eventual-leader" in done.stdout
+    assert done.exit_code == 0 and "not checked: eventual-leader" in done.stdout
 
 
 @pytest.mark.slow
@@ -147,12 +177,13 @@ def test_a_model_without_properties_is_rejected(splitbrain: Splitbrain, lock: Pa
 def test_a_spent_budget_is_inconclusive(splitbrain: Splitbrain) -> None:
     done = splitbrain("explore", "raft", "--depth", "3")
     assert done.exit_code == 4
-    assert "no: depth limit of 3 steps reached" in done.stdout
+    assert "depth limit of 3 steps reached" in " ".join(done.stdout.split())
 
 
 @pytest.mark.slow
 def test_pct_prints_its_probability_bound(splitbrain: Splitbrain) -> None:
-    done = splitbrain("explore", "raft", "--strategy", "pct", "--walks", "20", "--depth", "15")
+    words = ("--strategy", "pct", "--walks", "20", "--depth", "15", "--verbose")
+    done = splitbrain("explore", "raft", *words)
     assert done.exit_code == 4
     assert "1/(n·k^(d-1)) =" in done.stdout
 
@@ -165,7 +196,7 @@ def test_pct_prints_its_probability_bound(splitbrain: Splitbrain) -> None:
         (("raft", "--limit", "current_tern=2"), "did you mean 'current_term'?"),
         (("raft", "--invariant", "nomodule"), "module:function"),
         (("raft", "--invariant", "no_such_module:f"), "can be imported"),
-        (("raft", "--set", "nodes=3"), "--set changes a scenario"),
+        (("paxos", "--set", "nodes=3"), "--set changes a scenario"),
         (("raft", "--reduction", "on", "--messages", "3"), "bound timeouts instead"),
         (("raft", "--time", "soon"), "soon"),
         (("raft", "--timeouts", "n2"), "such as 1, or a number per node, such as n2=1,n3=2"),
@@ -210,7 +241,6 @@ def test_a_linearizability_counterexample_is_stored_and_replays(
     done = splitbrain(*words, "--mistake", "writes-to-one", "--out", folder / "found")
     assert done.exit_code == 1
     assert "VIOLATED: linearizable" in done.stdout
-    assert "client c2: get('k1') → None cannot be linearized" in done.stdout
     assert "c2's get(k1) returned None; expected" in done.stdout
     assert f"splitbrain replay {folder / 'found'}" in done.stdout
     again = splitbrain("replay", folder / "found")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 from typing import Any, Literal
 
@@ -15,7 +16,7 @@ from splitbrain._api.single_run import check_run_folder, save_run
 from splitbrain._api.verdicts import CheckedResult
 from splitbrain.scenarios.loader import LIBRARY, ScenarioLike, groups, load, read_raw
 from splitbrain.scenarios.model import AUTO, Scenario
-from splitbrain.scenarios.process.core_protocols import registered_name
+from splitbrain.scenarios.process.core_protocols import core_protocol, registered_name
 from splitbrain.scenarios.process.nondeterminism import NondeterminismMonitor
 from splitbrain.scenarios.process.registry import PROTOCOLS
 from splitbrain.scenarios.runs.result import RunResult
@@ -26,7 +27,7 @@ from splitbrain.search.model_checking.models import (
     has_fifo_links,
     load_to_explore,
 )
-from splitbrain.search.model_checking.replay import Search, replay_path
+from splitbrain.search.model_checking.replay import Search, located_in, replay_path
 from splitbrain.sim.check.result import Result
 from splitbrain.sim.explore import explorer
 from splitbrain.sim.explore.iterative_bounds import explore_with_growing_bounds
@@ -38,6 +39,8 @@ from splitbrain.sim.explore.state import State
 
 Invariant = str | Callable[[State], object] | Property
 """A predicate on global states, its ``module:function`` reference, or a named property."""
+
+_PROTOCOL_OVERRIDES = frozenset({"nodes", "mistake"})  # the others need a scenario
 
 MODEL_OPTIONS: Mapping[str, object] = {
     "crashes": 0,
@@ -139,8 +142,9 @@ def explore(
 
     Args:
         system: What to check: a scenario, a protocol or a `Model`. A protocol is a class, a bundled
-            name or ``module:Class``, and runs on three nodes. A `Model` has its own bounds, so do
-            not pass the arguments from ``crashes`` to ``clock`` with it.
+            name or ``module:Class``, and runs on three nodes. If a core protocol has nothing to
+            check on its own, its name, such as ``"2pc"``, means its demo. A `Model` has its own
+            bounds, so do not pass the arguments from ``crashes`` to ``clock`` with it.
         invariants: Functions that must hold in every `State`, or properties such as `eventually`.
             They are checked in addition to the scenario's checks.
         crashes: The maximum number of crashes per execution.
@@ -213,7 +217,9 @@ def explore(
             check_run_folder(Path(out))
         search = Search({**options, "seed": seed}, assignments(limits or {}), tuple(ignore))
         source = reference(system) if isinstance(system, type) else system
-        checker = ModelChecker.of(source, dotted(changes), search, symmetry=symmetry)
+        checker = checker_for(
+            source, dotted(changes), search, has_invariants=bool(invariants), symmetry=symmetry
+        )
     result = checker.checking(invariants, symmetry=symmetry).run(
         strategy=strategy,
         depth=depth,
@@ -261,6 +267,7 @@ class ModelChecker:
     name: str = "the model"
     ignored_faults: Sequence[str] = ()
     left_out: Sequence[str] = ()
+    added_properties: Sequence[str] = ()
 
     @classmethod
     def of(
@@ -298,7 +305,8 @@ class ModelChecker:
         model = with_invariants(model, invariants)
         if not model.properties:
             raise ArgumentError(_no_properties(self.name, model.omitted))
-        return replace(self, model=model)
+        added = [one.name for one in model.properties[len(self.model.properties) :]]
+        return replace(self, model=model, added_properties=added)
 
     def run(
         self, on_completed: Callable[[CompletedBound], None] | None = None, **options: Any
@@ -324,8 +332,35 @@ class ModelChecker:
             run = replay_path(
                 scenario, search.within(found.bounds.get("timeouts")), found.paths[name]
             )
-            run.checks = run.checks or [(name, found.results[name])]
+            # The scenario's checks know nothing of the further invariants.
+            if name in self.added_properties or not run.checks:
+                run.checks.insert(0, (name, located_in(run, found.results[name])))
         return ExploreResult(found, tuple(self.left_out), run)
+
+
+def checker_for(
+    source: ScenarioLike,
+    overrides: Mapping[str, Any],
+    search: Search,
+    *,
+    has_invariants: bool,
+    symmetry: bool,
+) -> ModelChecker:
+    """Build the model of a scenario or a protocol.
+
+    A core protocol's name means its demo, as it does for `run`, if the protocol alone has nothing
+    to check, or if the overrides need a scenario.
+    """
+    build = partial(ModelChecker.of, overrides=overrides, search=search, symmetry=symmetry)
+    core = core_protocol(source) if isinstance(source, str) and is_protocol(source) else None
+    if core is None:
+        return build(source)
+    if overrides.keys() - _PROTOCOL_OVERRIDES:
+        return build(core.demo)
+    alone = build(source)
+    if has_invariants or alone.model.properties:
+        return alone
+    return build(core.demo)
 
 
 def is_protocol(name: str) -> bool:
@@ -347,7 +382,7 @@ def _untimed_scenario(
     """Load a scenario without its timed faults and clocks, and describe what was removed."""
     nodes = overrides.get("nodes")
     if isinstance(source, str) and is_protocol(source):
-        if others := [path for path in overrides if path not in ("nodes", "mistake")]:
+        if others := [path for path in overrides if path not in _PROTOCOL_OVERRIDES]:
             raise ArgumentError(
                 f"overriding {others[0]} needs a scenario, but {source} is a protocol; pass "
                 "a scenario that uses this protocol"

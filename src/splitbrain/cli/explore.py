@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any
 
 import click
 from click.core import ParameterSource
 
 from splitbrain._runtime import shell
+from splitbrain._runtime.text import pluralize
 from splitbrain.cli.common import (
     json_option,
     mistake_option,
@@ -19,6 +20,7 @@ from splitbrain.cli.common import (
     scenario_argument,
     set_option,
     trust_option,
+    verbose_option,
     with_examples,
 )
 from splitbrain.cli.error_handling import INTERRUPTED, CommandError, RunStopped, worst_exit_code
@@ -29,7 +31,7 @@ if TYPE_CHECKING:
     from splitbrain.sim.explore.result import CompletedBound, Exploration
 
 _MAX_WORKERS = 256
-_NOT_REPEATED = ("time_s", "workers", "out", "as_json", "quiet")
+_NOT_REPEATED = ("time_s", "workers", "out", "as_json", "quiet", "verbose")
 
 
 def _parse_timeouts(text: str) -> int | dict[str, int]:
@@ -64,6 +66,7 @@ def _choice(flag: str, *choices: str, help: str) -> Callable[[Any], Any]:
 
 
 @with_examples(
+    "splitbrain explore 2pc --timeouts 0",
     "splitbrain explore raft --timeouts 1 --messages 3 --limit current_term=1",
     "splitbrain explore hunt-bare-raft --nodes 3 --mistake votes-twice --timeouts 1 "
     "--messages 6 --limit current_term=1",
@@ -81,6 +84,7 @@ def _choice(flag: str, *choices: str, help: str) -> Callable[[Any], Any]:
         "--limit",
         "--invariant",
         "--time",
+        "--verbose",
     ),
 )
 @scenario_argument("what", "NAME|FILE|module:Class")
@@ -216,32 +220,34 @@ def _choice(flag: str, *choices: str, help: str) -> Callable[[Any], Any]:
 @trust_option()
 @json_option
 @quiet_option
+@verbose_option
 @click.pass_context
 def command(ctx: click.Context, /, what: str, **given: Any) -> None:
     """Model-check a small system: try every order of messages, timers and faults within bounds.
+
+    Prints the verdict, its bounds and a counterexample. --verbose adds every step of that in full,
+    and the statistics of the search.
 
     Exits with 0 if all properties hold in every reachable state, 1 if one is violated, 4 if a
     budget ran out before all states were visited.
     """
     from splitbrain._api.single_run import save_run
-    from splitbrain.report.model_checking import exploration, speed
+    from splitbrain.report.model_checking import brief_exploration, exploration, speed
 
     checker = _checker(what, given)
-    if not (given["as_json"] or given["quiet"]):
-        for text in checker.ignored_faults:  # also in the report, but the search may take long
-            note(f"not explored: {text}")
     result = _search(checker, what, given)
     found, run, left_out = result.exploration, result.run, [*result.left_out]
     folder = "" if run is None else str(save_run(run, given["out"])["artifacts"]["folder"])
     data = {**found.to_json(), "what": what, "left_out": left_out, "folder": folder or None}
-    lines = [*exploration(found, left_out, run, folder)]
+    report = exploration if given["verbose"] else brief_exploration
+    lines = [f"{checker.name} (model checking)", "", *report(found, left_out, run, folder)]
     if found.completed is not None:
         data["completed"]["command"] = _command_within(found.completed)
         lines += ["", f"largest bound completed: {_describe(found.completed)}"]
     elif _hit_a_budget(found, given):
         lines += ["", "to complete the search, lower --nodes, --calls, --timeouts or --messages"]
     print_result(given["as_json"], data, lines)
-    if not given["as_json"]:
+    if given["verbose"] and not given["as_json"]:
         note(speed(found))
     if found.interrupted:
         ctx.exit(INTERRUPTED)
@@ -269,8 +275,11 @@ def _command_within(bound: CompletedBound) -> str:
 
 
 def _describe(bound: CompletedBound) -> str:
+    from splitbrain.report.run_summary import VERDICT_LABELS
+
+    states = pluralize(bound.states, "state")
     return (
-        f"timeouts {bound.timeouts}, all {bound.states:,} states, verdict {bound.verdict}\n"
+        f"timeouts {bound.timeouts}, {states}, {VERDICT_LABELS[bound.verdict]}\n"
         f"  check exactly this: {_command_within(bound)}"
     )
 
@@ -283,10 +292,11 @@ def _announce(bound: CompletedBound) -> None:
 
 def _checker(what: str, given: dict[str, Any]) -> ModelChecker:
     """Set up the model checker for the system and bounds given on the command line."""
-    from splitbrain._api.model_checking import MODEL_OPTIONS, ModelChecker, is_protocol
+    from splitbrain._api.model_checking import MODEL_OPTIONS, checker_for, is_protocol
+    from splitbrain.scenarios.process.core_protocols import core_protocol
     from splitbrain.search.model_checking.replay import Search
 
-    if given["changes"] and is_protocol(what):
+    if given["changes"] and is_protocol(what) and core_protocol(what) is None:
         raise CommandError(
             f"--set changes a scenario, but {what} is a protocol; write a scenario file "
             "that uses this protocol, and explore that file"
@@ -296,7 +306,8 @@ def _checker(what: str, given: dict[str, Any]) -> ModelChecker:
     options = {name: given[name] for name in MODEL_OPTIONS}
     search = Search(options, given["limited"], given["ignore"])
     symmetry = given["symmetry"] == "nodes"
-    checker = ModelChecker.of(what, overrides, search, symmetry=symmetry)
+    has_invariants = bool(given["invariants"])
+    checker = checker_for(what, overrides, search, has_invariants=has_invariants, symmetry=symmetry)
     return checker.checking(given["invariants"], symmetry=symmetry)
 
 
@@ -310,7 +321,7 @@ def _search(checker: ModelChecker, what: str, given: dict[str, Any]) -> ExploreR
         return checker.run(
             workers=min(given["workers"], _MAX_WORKERS),
             reduction=given["reduction"] == "on",
-            progress=None if silent else _progress(),
+            progress=None if silent else _progress(checker.ignored_faults),
             on_completed=None if silent else _announce,
             **{name: given[name] for name in names},
         )
@@ -322,14 +333,20 @@ def _search(checker: ModelChecker, what: str, given: dict[str, Any]) -> ExploreR
         raise CommandError(str(error)) from None
 
 
-def _progress() -> Callable[[int, int, int], None]:
-    """Return a callback that prints search statistics every ten seconds."""
+def _progress(ignored_faults: Sequence[str]) -> Callable[[int, int, int], None]:
+    """Return a callback that prints search statistics every ten seconds.
+
+    The report names the ``ignored_faults``, but nobody should wait for a long search to learn that.
+    """
     start = shown = time.monotonic()
 
     def report(unique: int, generated: int, depth: int) -> None:
         nonlocal shown
         now = time.monotonic()
         if now - shown >= 10:
+            if shown == start:
+                for text in ignored_faults:
+                    note(f"not explored: {text}")
             shown = now
             rate = unique / (now - start)
             note(f"{unique:,} states at depth {depth}, {generated:,} steps, {rate:,.0f} states/s")

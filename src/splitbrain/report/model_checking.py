@@ -6,19 +6,107 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from splitbrain._runtime import shell
+from splitbrain._runtime.text import pluralize
 from splitbrain.report.explanation import explain
 from splitbrain.report.explanation.brief import wrapped
+from splitbrain.report.run_summary import VERDICT_LABELS
 from splitbrain.report.table import coloured, columns
+from splitbrain.sim.check.result import without_title
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
     from splitbrain.sim.explore.result import Exploration
 
 
+def brief_exploration(
+    found: Exploration, left_out: Sequence[str], run: RunResult | None, folder: str
+) -> Iterator[str]:
+    """Yield the short report, in the form of a run's. The arguments are those of `exploration`."""
+    verdict = found.verdict
+    names = {
+        kind: [name for name, result in found.results.items() if result.verdict == kind]
+        for kind in VERDICT_LABELS
+    }
+    explanation = None if run is None else explain(run)
+    explained = None
+    if explanation is not None:  # the run replays the first path to a violation
+        explained = next(name for name in found.paths if name in names["violated"])
+        yield from _labelled("violated", f"{explanation.check}: {explanation.property}")
+        yield from explanation.brief_lines(faults=False)
+    elif verdict.verdict == "ok":
+        yield from _labelled("ok", ", ".join(names["ok"]))
+    elif not found.results:
+        yield from _labelled(verdict.verdict, verdict.why)
+
+    for name in names["violated"]:
+        if name != explained:
+            yield from _labelled("violated", f"{name}: {_reason(name, found)}")
+            yield from _path(name, found)
+    open_questions = [(name, _reason(name, found)) for name in names["unknown"]]
+    open_questions += [(name, why) for name, why, required in found.omitted if required]
+    for name, why in open_questions:
+        if verdict.verdict == "unknown":
+            yield from _labelled("unknown", f"{name}: {why}")
+        else:
+            yield from wrapped(f"unknown: {name}: {why}")
+        yield from _path(name, found)
+    if names["ok"] and verdict.verdict != "ok":
+        yield from wrapped(f"ok: {', '.join(names['ok'])}")
+
+    yield from wrapped(f"bounds: {_bounds(found)}", "  ")
+    yield from wrapped(_coverage(found), "  ")
+    not_checked = [
+        f"not checked: {name}: {why}" for name, why, needed in found.omitted if not needed
+    ]
+    for text in (*not_checked, *found.notes, *(f"not explored: {what}" for what in left_out)):
+        yield from wrapped(text, "  ")
+    for text in found.warnings:
+        yield from wrapped(f"warning: {text}")
+    if run is not None:
+        yield from _next_commands(folder)
+
+
+def _labelled(verdict: str, text: str) -> Iterator[str]:
+    label = VERDICT_LABELS[verdict]
+    first_line, *other_lines = wrapped(f"{label}: {text}")
+    yield coloured(verdict, label) + first_line[len(label) :]
+    yield from other_lines
+
+
+def _reason(name: str, found: Exploration) -> str:
+    """Return the reason for a property's verdict, without the property's name."""
+    result = found.results[name]
+    return without_title(result.obligation, result.why) if result.obligation else result.why
+
+
+def _path(name: str, found: Exploration) -> Iterator[str]:
+    """Yield the steps to a property's violation, or to the state that leaves it undecided."""
+    if name not in found.paths or found.results[name].verdict == "ok":
+        return
+    is_violated = found.results[name].verdict == "violated"
+    goal = "the violation" if is_violated else "a state from which the run never ends"
+    yield from ("", f"steps to {goal}: {name}", str(found.paths[name]))
+
+
+def _coverage(found: Exploration) -> str:
+    states = f"{pluralize(found.unique, 'state')}, to depth {found.depth}"
+    if found.exhausted:
+        return f"visited every state within these bounds: {states}"
+    return f"visited only some of the states within these bounds: {states}"
+
+
+def _next_commands(folder: str) -> Iterator[str]:
+    yield ""
+    yield "The counterexample is stored as a run, with one step per millisecond."
+    yield f"watch:    {shell.join(('splitbrain', 'view', folder, '--open'))}"
+    yield f"explain:  {shell.join(('splitbrain', 'explain', folder))}"
+    yield f"replay:   {shell.join(('splitbrain', 'replay', folder))}"
+
+
 def exploration(
     found: Exploration, left_out: Sequence[str], run: RunResult | None, folder: str
 ) -> Iterator[str]:
-    """Yield the report lines for a model-checking result.
+    """Yield the full report, with every step of a counterexample and the statistics.
 
     Args:
         found: The model checker's result.
@@ -27,30 +115,28 @@ def exploration(
         folder: The directory in which ``run`` is stored.
     """
     for name, result in found.results.items():
-        yield f"{coloured(result.verdict, result.verdict.upper())}: {name}"
+        yield f"{coloured(result.verdict, VERDICT_LABELS[result.verdict])}: {name}"
         yield f"  {result.why}"
         if result.verdict != "violated" and any(result.counts.values()):
             yield f"  evaluated {', '.join(map(str, result.evaluated))}"
     for name, why, required in found.omitted:
-        yield f"{coloured('unknown', 'UNKNOWN' if required else 'NOT CHECKED')}: {name}"
+        label = VERDICT_LABELS["unknown"] if required else "NOT CHECKED"
+        yield f"{coloured('unknown', label)}: {name}"
         yield f"  {why}"
     for text in found.warnings:
         yield from wrapped(f"warning: {text}")
-    for name, path in found.paths.items():
-        if found.results[name].verdict == "violated":
-            yield from ("", f"steps to the violation: {name}", str(path))
-        elif found.results[name].verdict == "unknown":
-            yield from ("", f"steps to a state from which the run never ends: {name}", str(path))
-    if run is not None:
-        if (explanation := explain(run)) is not None:
-            yield from ("", *explanation.lines(wrap=True))
-        yield from ("", f"counterexample saved as a run, one step per millisecond: {folder}")
-        yield f"  view it:   {shell.join(('splitbrain', 'view', folder, '--open'))}"
-        yield f"  replay it: {shell.join(('splitbrain', 'replay', folder))}"
+    for name in found.paths:
+        yield from _path(name, found)
     yield ""
     yield from columns(_statistics(found))
     for text in (*found.notes, *(f"not explored: {what}" for what in left_out)):
         yield f"  {text}"
+    if run is not None:
+        yield from _next_commands(folder)
+
+
+def _bounds(found: Exploration) -> str:
+    return ", ".join(f"{name} {_bound(value)}" for name, value in found.bounds.items())
 
 
 def _bound(value: object) -> str:
@@ -61,7 +147,7 @@ def _bound(value: object) -> str:
 
 
 def _statistics(result: Exploration) -> Iterator[list[str]]:
-    yield ["bounds", ", ".join(f"{name} {_bound(value)}" for name, value in result.bounds.items())]
+    yield ["bounds", _bounds(result)]
     yield ["states", f"{result.unique:,} distinct, to depth {result.depth}"]
     yield ["steps", f"{result.generated:,}"]
     seen = "every state within these bounds was visited"

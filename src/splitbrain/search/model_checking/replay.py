@@ -17,7 +17,7 @@ from splitbrain.scenarios.checks.registry import attach, evaluate_checks
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.result import RunResult, header
 from splitbrain.search.model_checking.models import limits, model_of_scenario
-from splitbrain.sim.check.result import Violated
+from splitbrain.sim.check.result import Result, Violated
 from splitbrain.sim.check.stream import record_stream_order
 from splitbrain.sim.cluster import Cluster, OperationRecord
 from splitbrain.sim.cluster.network_rules import Envelope as NetworkEnvelope
@@ -36,6 +36,7 @@ from splitbrain.sim.faults.inject import Usage
 from splitbrain.sim.faults.plan import Plan
 
 STEP_US = 1 * MS
+_PATH_EVENTS = ("message", "timer", "operation", "start", "crash", "drop")
 SendsByMessage = dict[Envelope, list[tuple[int, int]]]
 """Maps each in-flight message to its sends, as (event id, index among the event's effects)."""
 
@@ -100,6 +101,20 @@ def replay_path(
         (name, result) for name, result in evaluate_checks(run) if isinstance(result, Violated)
     ]
     return run
+
+
+def located_in(run: RunResult, result: Result) -> Result:
+    """Give a violation that the search found the time and the events of its replayed path."""
+    recorder = run.cluster.recorder
+    if not isinstance(result, Violated) or recorder is None:
+        return result
+    steps = [event for event in recorder.events() if event["t"] and event["kind"] in _PATH_EVENTS]
+    counterexample = replace(
+        result.counterexample,
+        time_us=steps[-1]["t"] if steps else 0,
+        event_ids=tuple(event["id"] for event in steps),
+    )
+    return replace(result, counterexample=counterexample)
 
 
 def replay_from_header(scenario: Scenario, explored: Mapping[str, Any]) -> ExploredRun:
