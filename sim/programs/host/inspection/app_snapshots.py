@@ -23,11 +23,17 @@ from typing import Any
 
 from splitbrain.protocols.canonical import to_json_key
 from splitbrain.sim.cluster import Cluster
+from splitbrain.sim.programs.snapshot_format import (
+    MAX_ITEMS,
+    Members,
+    summary_of,
+    with_count_of_omitted,
+)
 from splitbrain.sim.trace.format_events import format_value
 
 ADDRESS = re.compile(r" at 0x[0-9a-fA-F]{6,}")
 _MANGLING = re.compile(r"^_[^\W_]\w*?__(?=.)")
-_MAX_DEPTH, _MAX_TEXT, _MAX_ITEMS, _MAX_ATTRIBUTES = 4, 200, 8, 24
+_MAX_DEPTH, _MAX_TEXT, _MAX_ATTRIBUTES = 4, 200, 24
 # A budget is the number of values that a copy may have. A container divides its own among its
 # items. Each attribute of `app` starts with one of these: the larger if an invariant names it.
 _BUDGET, _NAMED_BUDGET = 48, 400
@@ -108,22 +114,23 @@ class AppSnapshots:
 
     def _copy_collection(self, value: Any, kind: Any, budget: int, depth: int) -> Any:
         size = kind.__len__(value)
-        if kind in (list, tuple, deque) and min(size, _MAX_ITEMS) <= budget:
-            skipped = max(0, size - _MAX_ITEMS)
+        if kind in (list, tuple, deque) and min(size, MAX_ITEMS) <= budget:
+            skipped = max(0, size - MAX_ITEMS)
             last = (
-                [*islice(deque.__reversed__(value), _MAX_ITEMS)][::-1]
+                [*islice(deque.__reversed__(value), MAX_ITEMS)][::-1]
                 if kind is deque
                 else kind.__getitem__(value, slice(skipped, None))
             )
             items = [self._copy(item, budget // len(last), depth) for item in last]
-            return [f"{skipped} more", *items] if skipped else items
+            return with_count_of_omitted(skipped, items)
         # Copy all items or none. Which come first in a set, or in a dict that was filled from one,
         # depends on the hash seed.
         if size > budget:
-            return f"{size} items"
+            return summary_of(size)
         if kind is not dict:
             members = [self._copy(item, budget // size, depth) for item in kind.__iter__(value)]
-            return sorted(members, key=lambda one: (one if type(one) is int else 0, str(one)))
+            members.sort(key=lambda one: (one if type(one) is int else 0, str(one)))
+            return Members(members)
         share = budget // max(size, 1)
         pairs = [
             (self._key(key, share, depth), self._copy(item, share, depth))
@@ -132,8 +139,8 @@ class AppSnapshots:
         return dict(sorted(pairs, key=str))
 
     def _key(self, key: Any, budget: int, depth: int) -> str:
-        copy = self._copy(key, max(budget, _MAX_ITEMS), depth)
-        text = to_json_key(tuple(copy) if type(copy) is list else format_value(copy))
+        copy = self._copy(key, max(budget, MAX_ITEMS), depth)
+        text = to_json_key(tuple(copy) if isinstance(copy, list) else format_value(copy))
         return repr(text) if text == "$" else text
 
     def _copy_object(self, value: Any, budget: int, depth: int) -> Any:
@@ -150,7 +157,7 @@ class AppSnapshots:
             attributes = dict(_attributes(value, self._descriptors[cls] or []))
         # A float that no invariant reads is usually a time, and changes in every step.
         relevant = [n for n, part in attributes.items() if n in names or type(part) is not float]
-        small = len(relevant) <= min(budget, _MAX_ATTRIBUTES if is_app else _MAX_ITEMS)
+        small = len(relevant) <= min(budget, _MAX_ATTRIBUTES if is_app else MAX_ITEMS)
         kept = [name for name in attributes if name in names]
         if small or (is_app and not kept):
             kept = relevant

@@ -8,6 +8,7 @@ from itertools import chain, zip_longest
 from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime.introspection.code_names import names_read
+from splitbrain.report.explanation.set_fields import sets_in
 from splitbrain.report.explanation.values import ABSENT, REMOVED
 from splitbrain.report.explanation.witness import Witness
 from splitbrain.report.trace_index import LazyEvents
@@ -32,8 +33,11 @@ def with_app_state(
     histories = {node: _as_fields(taken) for node, taken in sorted(recorded.taken.items())}
     read_by_check = _app_fields_read(run, witness.check, recorded.classes)
     shown = {"app", *read_by_check}
+    sets = set(witness.sets)
     for history in histories.values():
         shown.update(_variables(history))
+        for name, value in history[max(history)].items():
+            sets.update(sets_in(name, value))
 
     states = dict(initial_states)
     deltas: dict[int, Fields] = {}
@@ -59,6 +63,7 @@ def with_app_state(
             offending_by_node[node] = offending
     witness = replace(
         witness,
+        sets=frozenset(sets),
         fields=tuple(dict.fromkeys(chain(witness.fields, *offending_by_node.values()))),
         nodes=tuple(dict.fromkeys([*witness.nodes, *offending_by_node])),
     )

@@ -4,18 +4,22 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from typing import Any, Literal, NamedTuple
 
-from splitbrain.report.explanation.facts import Cell, type_name
+from splitbrain.report.explanation.facts import Cell, own_type, type_name
+from splitbrain.report.explanation.sequences import edit_between, is_alike, is_summarized
 from splitbrain.report.explanation.values import ABSENT, Phrase
+from splitbrain.sim.programs.snapshot_format import count_of_omitted
 
 # A tuple of names and integers as Python writes it, such as ('n1', 2).
 _TUPLE = re.compile(r"\((?:'[\w.-]*'|-?\d+)(?:, (?:'[\w.-]*'|-?\d+))+\)")
+_SUBSCRIPT = re.compile(r"\[[^\]]*\]")
 # Up to these sizes, both values are shown whole.
 _SHORT_ITEMS = 3
 _SHORT_TEXT = 48
 _FEW_ENTRIES = 2
+_SLICE_ITEMS = 4
 
 
 class Change(NamedTuple):
@@ -26,8 +30,10 @@ class Change(NamedTuple):
         name: That part, or a part of it, as in ``a[k].b``.
         old: The value before. With a ``part``, only what was removed.
         new: The value afterwards. With a ``part``, only what was added.
-        part: What was removed and added: a sequence's ``first``, ``last`` or any ``items``, a
-            string's ``suffix``, or the ``keys`` of a map or log.
+        part: What was removed and added: a part of a sequence (see `Edit.kind`), the ``items`` of
+            a set, a string's ``suffix``, or the ``keys`` of a map or log.
+        position: For the ``inner`` part of a sequence, where it begins.
+        shortened: The sequence's name, if a program's snapshot lacks its first items.
         field: The field that holds the cell.
         is_durable: Whether that field survives a crash.
         spans_crash: Whether ``old`` is from before a crash, and ``new`` what the restart rebuilt.
@@ -37,7 +43,9 @@ class Change(NamedTuple):
     name: str
     old: Any
     new: Any
-    part: Literal["first", "last", "items", "suffix", "keys"] | None = None
+    part: Literal["first", "last", "inner", "slice", "items", "suffix", "keys"] | None = None
+    position: int = 0
+    shortened: str = ""
     field: str = ""
     is_durable: bool = False
     spans_crash: bool = False
@@ -57,34 +65,45 @@ class Change(NamedTuple):
     @property
     def is_removal(self) -> bool:
         """Whether a step took an entry or an item out of a collection."""
-        if self.spans_crash or self.part == "suffix":
+        if self.spans_crash or self.part in ("suffix", "slice"):
             return False
         if self.part:
             return bool(self.old)
         if isinstance(self.old, list) and isinstance(self.new, list):
-            return len(self.new) < len(self.old)
+            remaining = iter(self.old)  # `in` consumes it, so this tests for a subsequence
+            return len(self.new) < len(self.old) and all(item in remaining for item in self.new)
         return self.new is ABSENT and self.key is not None
 
 
-def differences(cell: Cell, name: str, old: Any, new: Any) -> Iterator[Change]:
-    """Yield the smallest parts that differ, after a summary if many keys are added or removed."""
-    if old == new:
+def differences(
+    cell: Cell, name: str, old: Any, new: Any, sets: Collection[str] = ()
+) -> Iterator[Change]:
+    """Yield the smallest parts that differ, after a summary if many keys are added or removed.
+
+    A trace writes a set as a list, so ``sets`` has the paths of the fields that hold sets.
+    """
+    if old == new or is_summarized(old, new):
         return
     old_entries = entries_of(old)
     new_entries = entries_of(new)
     if old_entries is not None and new_entries is not None:
-        yield from _entry_differences(cell, name, old_entries, new_entries)
+        yield from _entry_differences(cell, name, old_entries, new_entries, sets)
     elif _reads_better_by_field(old, new):
         path, key = cell
         for field in _differing_fields(old, new):
             inner = (f"{path}.{field}", None) if key is None else cell
-            yield from differences(inner, f"{name}.{field}", old.get(field, ABSENT), new[field])
+            old_part = old.get(field, ABSENT)
+            yield from differences(inner, f"{name}.{field}", old_part, new[field], sets)
+    elif isinstance(old, list) and isinstance(new, list):
+        is_set = _SUBSCRIPT.sub("", name) in sets
+        if change := _list_change(Change(cell, name, old, new), is_set):
+            yield change
     else:
-        yield _shortened(Change(cell, name, old, new))
+        yield _text_change(Change(cell, name, old, new))
 
 
 def _entry_differences(
-    cell: Cell, name: str, old: dict[str, Any], new: dict[str, Any]
+    cell: Cell, name: str, old: dict[str, Any], new: dict[str, Any], sets: Collection[str]
 ) -> Iterator[Change]:
     removed = [key for key in old if key not in new]
     added = [key for key in new if key not in old]
@@ -96,7 +115,7 @@ def _entry_differences(
         inner = (path, key) if outer_key is None else cell
         old_entry = old.get(key, ABSENT)
         new_entry = new.get(key, ABSENT)
-        yield from differences(inner, subscript(name, key), old_entry, new_entry)
+        yield from differences(inner, subscript(name, key), old_entry, new_entry, sets)
 
 
 def _reads_better_by_field(old: Any, new: Any) -> bool:
@@ -112,41 +131,40 @@ def _differing_fields(old: dict[str, Any], new: dict[str, Any]) -> list[str]:
     return [field for field in new if old.get(field, ABSENT) != new[field]]
 
 
-def _shortened(change: Change) -> Change:
-    """Reduce the change of a long sequence or string to what it removes and adds."""
-    old, new = change.old, change.new
-    if type(old) is not type(new) or not isinstance(old, list | str):
+def _list_change(change: Change, is_set: bool) -> Change | None:
+    """Reduce the change of a long list to what it removes and adds; None if that is nothing."""
+    old, new, name = change.old, change.new, change.name
+    is_short = max(len(old), len(new)) <= _SHORT_ITEMS and len(f"{old}{new}") <= _SHORT_TEXT
+    if is_alike(old, new):
+        return None
+    if is_short:
         return change
-    has_many_items = isinstance(old, list) and max(len(old), len(new)) > _SHORT_ITEMS
-    if not has_many_items and len(f"{old}{new}") <= _SHORT_TEXT:
+    if is_set:
+        return change._replace(old=_without(old, new), new=_without(new, old), part="items")
+    edit = edit_between(old, new)
+    if edit is None:
+        return None
+    if count_of_omitted(old) or count_of_omitted(new):
+        change = change._replace(shortened=name)
+    change = change._replace(old=edit.old, new=edit.new)
+    if edit.kind == "length":
+        return change._replace(name=f"len({name})")
+    if not new:  # "its last 5 items" would suggest that some are left
+        return change._replace(part="items")
+    if edit.kind == "slice" and (edit.start or edit.stop):
+        change = change._replace(name=f"{name}[{edit.start}:{edit.stop or ''}]")
+    return change._replace(part=edit.kind, position=edit.start)
+
+
+def _text_change(change: Change) -> Change:
+    """Reduce the change of a long string to the suffix that it removes or adds, if that is all."""
+    old, new = change.old, change.new
+    if not isinstance(old, str) or not isinstance(new, str) or len(old + new) <= _SHORT_TEXT:
         return change
     common = min(len(old), len(new))
-    if common and old[:common] == new[:common]:  # one is a prefix of the other
-        part: Any = "suffix" if isinstance(old, str) else "last"
-        return change._replace(old=old[common:], new=new[common:], part=part)
-    if isinstance(old, str):
-        return change
-    if new and old[-common:] == new:  # items were removed from the front
-        return change._replace(old=old[:-common], new=[], part="first")
-    removed = _without(old, new)
-    added = _without(new, old)
-    if not removed and not added:
-        return _reordered_span(change)
-    if common and len(removed) == len(old):  # the two have nothing in common
-        return change
-    return change._replace(old=removed, new=added, part="items")
-
-
-def _reordered_span(change: Change) -> Change:
-    """Reduce a change of only the order of a list to the span in which items moved."""
-    old, new = change.old, change.new
-    moved = [index for index in range(len(old)) if old[index] != new[index]]
-    start = moved[0]
-    stop = moved[-1] + 1
-    if start == 0 and stop == len(old):
-        return change
-    name = f"{change.name}[{start}:{stop}]"
-    return change._replace(name=name, old=old[start:stop], new=new[start:stop])
+    if common and old[:common] == new[:common]:
+        return change._replace(old=old[common:], new=new[common:], part="suffix")
+    return change
 
 
 def _without(items: list[Any], others: list[Any]) -> list[Any]:
@@ -163,10 +181,16 @@ def _without(items: list[Any], others: list[Any]) -> list[Any]:
 def describe_change(change: Change, text: Callable[[Any], Phrase], is_aside: bool) -> Phrase:
     """Describe a change, formatting values with ``text``. ``is_aside`` omits a long old value."""
     name = change.name
+    if change.part == "slice":
+        old, new = _describe_slice(change.old, text), _describe_slice(change.new, text)
+        if old.full == new.full:  # the difference is in a part that the texts omit
+            return Phrase.join([f"overwrites {name}"])
+        return Phrase.join([f"{name} ", old, " → ", new])._replace(bare=f"overwrites {name}")
     if change.part:
         edits = (("loses", change.old), ("gains", change.new))
         parts = [_describe_part(verb, change, items, text) for verb, items in edits if items]
-        return Phrase.join([f"{name} ", Phrase.join(parts, " and ")])
+        where = f" at [{change.position}]" if change.part == "inner" else ""
+        return Phrase.join([f"{name} ", Phrase.join(parts, " and "), where])
     old = text(change.old)
     new = text(change.new)
     if change.spans_crash:
@@ -191,16 +215,25 @@ def describe_change(change: Change, text: Callable[[Any], Phrase], is_aside: boo
     return whole._replace(bare=f"{name}.{field} {old_field} → {new_field}, …")
 
 
+def _describe_slice(items: list[Any], text: Callable[[Any], Phrase]) -> Phrase:
+    """List the first items of a slice. A request is named by its client, since commands repeat."""
+    shown = [
+        f"{item['client']}'s {item['sequence']}" if own_type(item) == "Request" else text(item)
+        for item in items[:_SLICE_ITEMS]
+    ]
+    more = ", …" if len(items) > _SLICE_ITEMS else ""
+    return Phrase.join(["[", Phrase.join(shown, ", "), more, "]"])
+
+
 def describe_removal(change: Change, text: Callable[[Any], Phrase]) -> str:
     """Say in a few words what a step removed, without the value of a map's entry."""
     if change.new is ABSENT:
         return f"removes {change.name}"
-    if not change.part:  # a short list, whose change has both values whole
-        change = change._replace(old=_without(change.old, change.new), part="items")
-    removed = change.old
-    if len(removed) == 1 and change.part == "items":
-        return f"{change.name} loses {text(removed[0]).bare}"
-    return f"{change.name} {_describe_part('loses', change, removed, text).bare}"
+    if change.part == "keys":  # the entries that it adds are changes of their own
+        change = change._replace(new=[])
+    elif not change.part:  # a short list, whose change has both values whole
+        change = change._replace(old=_without(change.old, change.new), new=[], part="items")
+    return describe_change(change, text, is_aside=False).bare
 
 
 def _describe_part(verb: str, change: Change, items: Any, text: Callable[[Any], Phrase]) -> Phrase:
@@ -210,7 +243,7 @@ def _describe_part(verb: str, change: Change, items: Any, text: Callable[[Any], 
         return Phrase.join([f"{verb} the suffix ", shown])
     if change.part == "keys":
         what = "1 entry" if count == 1 else f"{count} entries"
-    elif verb == "loses" and change.part != "items":
+    elif verb == "loses" and change.part in ("first", "last"):
         what = f"its {change.part} item" if count == 1 else f"its {change.part} {count} items"
     elif count == 1:
         return Phrase.join([f"{verb} ", shown])

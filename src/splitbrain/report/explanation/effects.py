@@ -190,11 +190,12 @@ class EffectWriter:
         is_named_field = root_field(change.path) in self._witness.fields
         return sum((is_named_field, has_named_value))
 
-    def _order(self, change: Change) -> tuple[int, bool, bool, int]:
-        """Sort by relevance, then put durable fields, whole fields and rare changes first."""
+    def _order(self, change: Change) -> tuple[int, bool, bool, bool, int]:
+        """Sort by relevance, then durable fields, overwrites, whole fields and rare changes."""
         return (
             -self._relevance(change),
             not change.is_durable,
+            change.part != "slice",
             change.key is not None,
             self._write_counts[change.path],
         )

@@ -65,6 +65,7 @@ class _ChangeCollector:
         self.changes_by_event: dict[int, list[Change]] = {event_id: [] for event_id in chosen}
         self._initial_states = initial_states
         self._hidden = candidates.hidden  # by node, the fields of a program's host
+        self._sets = candidates.witness.sets
         self._last_crashes: dict[str, _Crash] = {}
         # For each event whose changes are shown, the chosen event that shows them. The trace
         # records a disk's losses in the `recover` event. Show them in the `start` after it.
@@ -125,7 +126,8 @@ class _ChangeCollector:
             showing_event = self._showing_event[event["id"]]
             changes = self.changes_by_event[showing_event]
             whole_field: Cell = (field, None)
-            for change in differences(whole_field, field, _or_absent(old), _or_absent(new)):
+            old, new = _or_absent(old), _or_absent(new)
+            for change in differences(whole_field, field, old, new, self._sets):
                 changes.append(
                     change._replace(field=field, is_durable=is_durable, spans_crash=spans_crash)
                 )

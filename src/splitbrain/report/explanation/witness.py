@@ -22,6 +22,7 @@ from splitbrain.report.explanation.operations import (
     witness_operations,
 )
 from splitbrain.report.explanation.properties import describe_property, fields_read
+from splitbrain.report.explanation.set_fields import sets_of_process
 from splitbrain.report.explanation.stored_violations import StoredCheck, recover_violation
 from splitbrain.report.trace_index import LazyEvents
 from splitbrain.scenarios.checks.check_names import CheckName
@@ -61,6 +62,7 @@ class Witness:
         events: The trace events that conflict, the most important last.
         operations: The client operations that conflict.
         fields: The state fields whose values are wrong.
+        sets: The paths of the state fields that are known to hold sets.
         keys: The keys, transactions or log indexes concerned, as they appear in the trace.
         values: The values that were lost, duplicated or disputed, as they appear in the trace.
         liveness: Whether something failed to happen, so that no event is the violation itself.
@@ -82,6 +84,7 @@ class Witness:
     events: tuple[int, ...] = ()
     operations: tuple[WitnessOperation, ...] = ()
     fields: tuple[str, ...] = ()
+    sets: frozenset[str] = frozenset()
     keys: tuple[Any, ...] = ()
     values: tuple[Any, ...] = ()
     liveness: bool = False
@@ -108,6 +111,7 @@ def witness_of(run: RunResult, kind: str, violation: Violated, events: LazyEvent
     witness = replace(
         _describe(check, kind, violation, history, events, monitor, names),
         queueing=_queueing_nodes(run),
+        sets=_set_fields(run),
         details=run.cluster.get_or_create_shared_state(UntracedDetails),
         disk_waits=run.cluster.get_or_create_shared_state(DiskWaits).by_step,
     )
@@ -128,6 +132,11 @@ def witness_of(run: RunResult, kind: str, violation: Violated, events: LazyEvent
         values = witness.values or _quoted_values(witness.happened, run.cluster)
         witness = replace(witness, nodes=nodes, fields=fields, values=values)
     return _with_last_change(witness, events)
+
+
+def _set_fields(run: RunResult) -> frozenset[str]:
+    processes = (node.process for node in run.cluster.nodes.values())
+    return frozenset(path for process in processes for path in sets_of_process(process))
 
 
 def _queueing_nodes(run: RunResult) -> tuple[str, ...]:
