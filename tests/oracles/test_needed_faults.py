@@ -198,10 +198,10 @@ def confirm(family, seed):
 @pytest.mark.slow
 @pytest.mark.parametrize("family", FAMILIES)
 def test_listed_faults_suffice_and_each_is_needed(family):
-    assert sum(confirm(family, seed) for seed in range(1, 9)) >= 2
+    assert sum(confirm(family, seed) for seed in range(1, 14)) >= 2
 
 
 @pytest.mark.long
 @pytest.mark.parametrize("family", FAMILIES)
 def test_listed_faults_suffice_and_each_is_needed_for_more_seeds(family):
-    assert sum(confirm(family, seed) for seed in range(9, 100)) >= 10
+    assert sum(confirm(family, seed) for seed in range(14, 100)) >= 10

@@ -43,7 +43,7 @@ def test_the_failing_step_is_marked_and_keeps_its_decision():
     lines = [*found.brief_lines()]
     (marked,) = (line for line in lines if line.startswith(">"))
     assert "n3" in marked
-    assert "Decided(commit=False)" in lines[lines.index(marked) + 1]
+    assert "Decided(commit=False)" in "".join(lines[lines.index(marked) :])
     assert marked.endswith(f"commit.py:{found.steps[-1].location.line}")
     assert max(map(len, lines)) == 100
     without = [*found.brief_lines(faults=False)]
@@ -100,19 +100,6 @@ def test_stored_explanations_have_a_short_form():
         assert max(map(len, lines)) <= 100
 
 
-def test_failing_step_takes_a_second_line_for_the_fields_of_its_message():
-    label = "Append(term=8, prev_index=74, prev_term=3, entries=[Entry(term=4)], commit=140)"
-    step = replace(vote(9, "n3", witness=True), action=f"receives {label} from n3", label=label)
-    step = replace(
-        step, short_labels=("Append", "Append(term=8, prev_index=74, prev_term=3, commit=140)")
-    )
-    step = replace(step, effects=("commit_index 0 → 127, last_applied 0 → 127, … (machine)",))
-    _, first, second = brief(step)
-    assert "Append(term=8, prev_index=74, prev_term=3, " in first
-    assert "commit=140)" in first
-    assert second.strip() == step.effects[0]
-
-
 def test_shorter_forms_come_from_the_value_whatever_its_strings_contain():
     value = {"$": "Put", "key": "a(b=[", "at": {"$": "Now"}, "log": [{"$": "Entry", "term": 1}]}
     bare, flat, full = Phrase.of(value, 84, {})
@@ -146,3 +133,42 @@ def test_a_liveness_explanation_prefers_the_steps_of_the_nodes_that_the_violatio
     for step in (one for one in timers if one.nodes[0] not in found.nodes):
         kind = kind_of_event(events[step.event], ())
         assert all(kind_of_event(one, ()) != kind for one in events if one["node"] in found.nodes)
+
+
+def in_file(file, line=7):
+    return {"location": Location(f"package/{file}", line)}
+
+
+def test_the_marked_step_is_whole_however_long_it_is():
+    effects = tuple(f"emits Suspect(peer=n{peer}, reason={'silent ' * peer})" for peer in range(16))
+    _, *lines = brief(vote(9, "n2", effects=effects, witness=True, **in_file("node.py")))
+    assert max(map(len, lines)) == 100 and lines[0].endswith(" node.py:7")
+    text = " ".join(" ".join(lines).replace("node.py:7", "").split())
+    assert all(part in text for part in ("Vote(tx=[n1, 1], yes=True)", *effects))
+
+
+@pytest.mark.parametrize("is_marked", [False, True])
+def test_the_name_of_a_file_appears_once_and_does_not_change_what_the_steps_say(is_marked):
+    def words(name):
+        effects = (f"sends {'Decide ' * 9}",)
+        steps = [vote(n, "n2", yes=n, effects=effects, **in_file(name, n)) for n in (1, 2)]
+        text = "\n".join(brief(*steps, vote(3, "n3", witness=is_marked, **in_file(name))))
+        assert text.count(name) == 1 and max(map(len, text.splitlines())) == 100
+        return text.replace(name, "").split()
+
+    assert words("a.py") == words("a_much_longer_file_name.py")
+
+
+def test_a_step_names_its_file_if_the_one_before_it_has_another():
+    files = ["log.py", "log.py", "node.py", "log.py"]
+    _, *lines = brief(*(vote(n, "n2", yes=n, **in_file(file)) for n, file in enumerate(files)))
+    assert [line.split()[-1] for line in lines] == ["log.py:7", ":7", "node.py:7", "log.py:7"]
+
+
+def test_a_removal_is_a_kind_of_step_only_in_a_field_that_the_check_reads():
+    def kind(deleted, checked):
+        delta = {"held": {"~set": {"k2": {"=": 1}}, "~del": deleted}}
+        return kind_of_event({"kind": "timer", "delta": delta}, (), checked)
+
+    assert kind(["k1"], ("held",)) != kind([], ("held",))
+    assert kind(["k1"], ("term",)) == kind([], ("term",))

@@ -269,3 +269,39 @@ def test_complaint_that_keeps_changing_is_the_same_failure_on_any_node():
     faults = [{"at": "1s", "for": "3s", "crash": "n3"}, crash("n2", 2)]
     found = explain(boots(*faults, protocol=CountsTicks, check=check))
     assert found.faults == ("n3 crashes at 1s and recovers at 4s",)
+
+
+def test_failure_of_another_pair_does_not_hide_that_of_the_reported_one():
+    """Without the crash of n1, the check would report n1 as the monitor, and no longer n2."""
+    run = sb.run(
+        {
+            "protocol": "heartbeat",
+            "parameters": {"detectors": {"fixed": {"timeout": "3s"}}},
+            "nodes": 3,
+            "faults": [{"at": "1s", "crash": "n1"}, {"at": "8s", "crash": "n3"}],
+            "checks": [{"eventually-perfect": {"bound": "1s"}}],
+            "duration": "10s",
+        }
+    )
+    assert run.verdict.counterexample.nodes == ("n2", "n3")
+    assert explain(run).faults == ("n3 crashes at 8s",)
+
+
+def test_earlier_outage_that_a_partition_excused_is_not_the_missed_detection():
+    faults = [
+        {"at": "1s", "for": "5s", "crash": "n2"},
+        {"at": "1500ms", "for": "4s", "partition": [["n3"]]},
+        {"at": "12s", "crash": "n2"},
+    ]
+    run = sb.run(
+        {
+            "protocol": "heartbeat",
+            "parameters": {"detectors": {"fixed": {"timeout": "4s"}}},
+            "nodes": 3,
+            "faults": faults,
+            "checks": [{"timely-detection": {"bound": "2s"}}],
+            "duration": "16s",
+        }
+    )
+    assert run.verdict.counterexample.time_us == 14 * sb.SECOND
+    assert explain(run).faults == ("n2 crashes at 12s",)

@@ -14,7 +14,7 @@ import msgspec
 
 from splitbrain._runtime.slow_run_notice import slow_run_notice
 from splitbrain._runtime.stdout_alias import STDOUT_TO_STDERR
-from splitbrain._runtime.text import pluralize
+from splitbrain._runtime.text import join_first, pluralize
 from splitbrain._runtime.watchdog import TimeUp
 from splitbrain._user_warnings import warn_user
 from splitbrain.report.explanation.amnesia import describe_amnesia
@@ -34,6 +34,7 @@ from splitbrain.report.explanation.selection import select_steps
 from splitbrain.report.explanation.start_races import describe_start_race
 from splitbrain.report.explanation.state import offending_state, replay_steps
 from splitbrain.report.explanation.steps import StepWriter
+from splitbrain.report.explanation.stopped_timers import describe_stopped_timers
 from splitbrain.report.explanation.threads import with_threads
 from splitbrain.report.explanation.witness import Witness, stored_witness, witness_of
 from splitbrain.report.trace_index import LazyEvents
@@ -41,6 +42,7 @@ from splitbrain.scenarios.checks.violation_kinds import HUNG, failures
 from splitbrain.scenarios.runner import repeat_run, run_scenario
 from splitbrain.scenarios.runs.initial_states import initial_states as states_at_start
 from splitbrain.sim.programs.refusals import Refusals
+from splitbrain.sim.programs.snapshot_format import MAX_ITEMS
 from splitbrain.sim.trace.replay import with_lasting_watched_logs
 from splitbrain.sim.trace.validate import WIRE
 
@@ -50,6 +52,7 @@ if TYPE_CHECKING:
     from splitbrain.sim.check.result import Violated
 
 _MAX_RERUN_MESSAGES = 1_000_000  # a longer run was probably left unrecorded to save memory
+_MAX_SHORTENED = 3
 _NOT_REPEATED = "The failure does not repeat when its seed runs again, so no steps are known"
 _NO_TRACE = "The steps are not known, because there is no trace of this failure"
 _NEEDS_CLOCKS = "With exact clocks, the same run does not have this failure"
@@ -299,7 +302,11 @@ def _with_steps(
     writer = StepWriter(candidates, chain, changes)
     steps = tuple(writer.step(event_id) for event_id in chosen)
 
-    notes = list(explanation.notes)
+    notes = [*describe_stopped_timers(candidates), *explanation.notes]
+    changed = (change for event_id in chosen for change in changes[event_id])
+    if shortened := dict.fromkeys(change.shortened for change in changed if change.shortened):
+        names = join_first([*shortened], _MAX_SHORTENED)
+        notes.append(f"Only the last {MAX_ITEMS} items of {names} were recorded, not earlier ones")
     if candidates.backlog:
         notes.append(candidates.backlog.note)
     if note := _note_on_unlisted_faults(candidates, chosen, faults, unlisted_count):

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import re
 import textwrap
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from splitbrain._runtime.text import join_nodes, truncate
-from splitbrain.report.explanation.model import Effect, Explanation, Location, Step
+from splitbrain.report.explanation.model import Effect, Explanation, Step
 from splitbrain.report.number_format import NOTHING, format_timestamp
 from splitbrain.report.sanitize import one_line
 
@@ -17,11 +18,15 @@ from splitbrain.report.sanitize import one_line
 WIDTH = 100
 _NODE_WIDTH = 16
 _LABEL_WIDTH = 28
+_LINE_WIDTH = len("  :1234")
+_FILE_AND_LINE_WIDTH = len("  replication.py:123")
+_MAX_LINES_BY_PARTS = 3
 _MAX_FRAMES = 3
 _MAX_FAULTS = 6
 _QUOTATION_ENDS = 3  # lines that a long quotation keeps at each end
 _SENTENCE_ENDS = 4  # and those that a long sentence keeps
 _MAX_CONTINUED = 3  # steps that take a second line for their part in the chain
+_SHORT_LIST = re.compile(r"\[[^][]{1,20}\]")
 _BARE_LABEL_RANK = 3
 _LABEL_RANKS = 0, _BARE_LABEL_RANK, 5, 8
 """The rank of an action with each of its `_Labels`."""
@@ -129,7 +134,7 @@ def _step_lines(explanation: Explanation) -> Iterator[str]:
     continued = cramped[-_MAX_CONTINUED:]
     for row in rows:
         if row.step is failing:
-            yield from row.lines(is_continued=row.lacks_fields() or row.lacks_essentials())
+            yield from row.whole_lines()
         else:
             yield from row.lines(is_continued=row in continued)
 
@@ -162,12 +167,30 @@ def _lay_out(groups: list[list[Step]], failing: Step | None) -> list[_Row]:
     time_width = max(map(len, times), default=0)
     node_width = max(map(len, nodes), default=0)
     rows = []
-    for group, step, time, node in zip(groups, steps, times, nodes, strict=True):
+    for group, time, node, names_file in zip(
+        groups, times, nodes, _name_their_files(steps, failing), strict=True
+    ):
+        step = _representative(group)
         marker = ">" if step is failing else " "
         prefix = f"{marker} {time:>{time_width}}  {node:{node_width}}  "
-        suffix = f"  {_short_location(step.location)}" if step.location else ""
-        rows.append(_Row(step, group, prefix, suffix))
+        rows.append(_Row(step, group, prefix, names_file))
     return rows
+
+
+def _name_their_files(steps: Sequence[Step], failing: Step | None) -> Iterator[bool]:
+    """Yield for each step whether it names its file, which it does if the last one had another.
+
+    If all steps are in one file, the failing step names it, since that is the line to open.
+    """
+    files = {step.location.file for step in steps if step.location}
+    if len(files) == 1 and any(step is failing and step.location for step in steps):
+        yield from (step is failing for step in steps)
+        return
+    previous = None
+    for step in steps:
+        file = step.location.file if step.location else previous
+        yield file != previous
+        previous = file
 
 
 def _representative(group: Sequence[Step]) -> Step:
@@ -186,20 +209,34 @@ def _node_column(step: Step) -> str:
 class _Row:
     """Lays out a step, or a group of equal steps, between its time and its location."""
 
-    def __init__(self, step: Step, group: Sequence[Step], prefix: str, suffix: str) -> None:
+    def __init__(self, step: Step, group: Sequence[Step], prefix: str, names_file: bool) -> None:
         self.step = step
         self._group = group
         self._prefix = prefix
-        self._suffix = suffix
+        self._suffix = ""
+        self._room = WIDTH - len(prefix)
+        if step.location:
+            _, _, name = one_line(step.location.file).rpartition("/")
+            name = truncate(name, _LABEL_WIDTH) if names_file else ""
+            self._suffix = f"  {name}:{step.location.line}"
+            # The room is fixed, so that a file's name does not decide what a step says.
+            self._room -= _FILE_AND_LINE_WIDTH if names_file else _LINE_WIDTH
         self._labels = _labels(step)
         self._action = _action_forms(step, group, self._labels)
         self._effects = _effect_forms(step)
-        self._room = WIDTH - len(prefix) - len(suffix)
         self._single_line = _fit([self._action, *self._effects], self._room)
 
-    def lacks_fields(self) -> bool:
-        """Return whether one line omits fields of the message, any of which may be the cause."""
-        return bool(self.step.action_parts) and self._labels.flat not in self._single_line
+    def whole_lines(self) -> Iterator[str]:
+        """Yield the step with its effects in their longest forms, on as many lines as needed."""
+        indent = " " * len(self._prefix)
+        room = WIDTH - len(indent)
+        action = _group_action(self.step, self._group, self._labels.full)
+        parts = [action, *map(one_line, self.step.effects)]
+        first_room = room - len(self._suffix)
+        lines = _wrap_parts(parts, first_room, room)
+        if len(lines) > _MAX_LINES_BY_PARTS:  # a long step reads as a paragraph anyway
+            lines = _split(_join(parts), first_room, room)
+        yield from self._with_location([lines[0], *(indent + line for line in lines[1:])])
 
     def lacks_essentials(self) -> bool:
         """Return whether one line omits a link of the chain, or the values in it."""
@@ -217,20 +254,23 @@ class _Row:
         required = [forms[0] for forms in (self._action, *self._effects) if 0 in forms]
         return len(required) > 1 and len("; ".join(required)) > self._room
 
-    def lines(self, is_continued: bool) -> Iterator[str]:
-        """Yield the step's line, and a second one for its effects or for what a crash lost."""
+    def lines(self, is_continued: bool) -> list[str]:
+        """Return the step's line, and a second one for its effects or for what a crash lost."""
+        return self._with_location(list(self._texts(is_continued)))
+
+    def _texts(self, is_continued: bool) -> Iterator[str]:
         effects = self.step.short_effects
         indent = " " * len(self._prefix)
         losses = [effect.forms[0] for effect in effects if effect.kind == "loss"]
         if losses and one_line(losses[0]) not in self._single_line:
             pairs = zip(effects, self._effects, strict=True)
             others = [forms for effect, forms in pairs if effect.kind != "loss"]
-            yield self._first_line(_fit([self._action, *others], self._room))
+            yield _fit([self._action, *others], self._room)
             yield from wrapped(losses[0], indent)
         elif (is_continued or self._lacks_required()) and self._effects:
             yield from self._continued_lines(indent)
         else:
-            yield self._first_line(self._single_line)
+            yield self._single_line
 
     def _continued_lines(self, indent: str) -> list[str]:
         """Return the action, and the effects below it. A removal must not crowd out the others."""
@@ -244,11 +284,11 @@ class _Row:
             other_effects = _fill(others, room)
             action_and_removal = f"{action}; {removal[0]}"
             if len(action_and_removal) <= self._room:
-                return [self._first_line(action_and_removal), indent + other_effects]
+                return [action_and_removal, indent + other_effects]
             if self._has_essentials(other_effects):
                 removal_line = indent + _fill([removal], room)
-                return [self._first_line(action), removal_line, indent + other_effects]
-        return [self._first_line(action), indent + all_effects]
+                return [action, removal_line, indent + other_effects]
+        return [action, indent + all_effects]
 
     def _longest_action(self) -> str:
         """Return the action with as many of the message's fields as fit on a line of its own."""
@@ -259,8 +299,17 @@ class _Row:
         label = truncate(self._labels.flat, len(self._labels.bare) + spare)
         return _group_action(self.step, self._group, label)
 
-    def _first_line(self, text: str) -> str:
-        return f"{self._prefix}{text:{self._room}}{self._suffix}".rstrip()
+    def _with_location(self, texts: list[str]) -> list[str]:
+        """Add the prefix to the first line, and the location to the first line that has room."""
+        lines = [f"{self._prefix}{texts[0]}".rstrip(), *texts[1:]]
+        if not self._suffix:
+            return lines
+        width = WIDTH - len(self._suffix)
+        if all(len(line) > width for line in lines):
+            lines.append("")
+        index = next(index for index, line in enumerate(lines) if len(line) <= width)
+        lines[index] = f"{lines[index]:{width}}{self._suffix}"
+        return lines
 
 
 def _first_form_with_values(effect: Effect) -> int:
@@ -386,6 +435,24 @@ def _fill(effects: Sequence[Forms], room: int) -> str:
     return truncate(first_forms[min(first_forms)], room)
 
 
-def _short_location(location: Location) -> str:
-    _, _, name = one_line(location.file).rpartition("/")
-    return f"{truncate(name, _LABEL_WIDTH)}:{location.line}"
+def _wrap_parts(parts: Sequence[str], first_room: int, room: int) -> list[str]:
+    """Join a step's parts into lines. Only a part that exceeds a whole line is split."""
+    lines = [""]
+    for part in parts:
+        room_of_last = room if len(lines) > 1 else first_room
+        joined = _join([lines[-1], part])
+        if len(joined) <= room_of_last:
+            lines[-1] = joined
+        elif lines[-1] and len(part) <= room:
+            lines.append(part)
+        else:
+            lines[-1:] = _split(joined, room_of_last, room)
+    return lines
+
+
+def _split(text: str, first_room: int, room: int) -> list[str]:
+    """Wrap a text at its spaces, but not within a short list, such as a transaction's id."""
+    padding = " " * (room - first_room)  # stands for the location
+    protected = _SHORT_LIST.sub(lambda match: match[0].replace(" ", "\0"), text)
+    first, *others = textwrap.wrap(protected, room, initial_indent=padding, break_on_hyphens=False)
+    return [line.replace("\0", " ") for line in (first.removeprefix(padding), *others)]

@@ -125,7 +125,7 @@ class Candidates:
 
     def kind_of(self, event: Event) -> Hashable:
         """Return what an event has in common with those that differ only in their values."""
-        return kind_of_event(event, self.hidden.get(event["node"], ()))
+        return kind_of_event(event, self.hidden.get(event["node"], ()), self.witness.fields)
 
     def changes_field(self, step: EventFacts) -> bool:
         """Return whether a step changes one of the witness's fields."""

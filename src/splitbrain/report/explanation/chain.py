@@ -30,6 +30,7 @@ from splitbrain.report.explanation.leads import (
     last_sightings,
     wrong_answer,
 )
+from splitbrain.report.explanation.repeated_requests import repeated_execution
 from splitbrain.sim.trace.validate import STEPS, Event
 
 _MAX_VALUES = 3
@@ -88,6 +89,7 @@ class Chain:
             *candidates.witness.ignored,
             *self._earlier_deliveries(failing),
             *self._deliveries_of_requests(),
+            *repeated_execution(candidates, self.last),
             *fault_steps.needed,
             *(event["cause"] for event in self.messages),
             *self.writes,

@@ -201,16 +201,16 @@ def is_shutdown(event: Event) -> bool:
     return own_type(event.get("value")) == "Shutdown"
 
 
-def kind_of_event(event: Event, hidden: Collection[str]) -> Hashable:
+def kind_of_event(event: Event, hidden: Collection[str], checked: Collection[str] = ()) -> Hashable:
     """Return what an event did, without the values: its trigger, changed fields and outputs.
 
-    A step that removes an entry differs from one that adds it, a refusal from a grant, and a
-    restart from the first boot.
+    A refusal differs from a grant, and a restart from the first boot. A step that removes an entry
+    differs from one that adds it only in the fields that the check reads, which are ``checked``.
     """
     if event["kind"] == "drop":
         return "drop", type_name(payload(event["value"]))
     changed = frozenset(
-        (field, _removes_entries(change))
+        (field, root_field(field) in checked and _removes_entries(change))
         for field, change in event.get("delta", {}).items()
         if field not in hidden
     )

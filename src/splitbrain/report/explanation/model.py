@@ -219,8 +219,8 @@ class Explanation(Struct, frozen=True, kw_only=True):
         """Yield the short form: what happened, the operations, and one line for each step.
 
         The lines are indented and have at most 100 columns, so field values that do not fit are
-        left out. ``>`` marks the step at which the check failed. The check and the property are
-        left to the caller's heading.
+        left out. ``>`` marks the step at which the check failed, which is whole and may take
+        several lines. The check and the property are left to the caller's heading.
 
         Args:
             faults: Whether to list the `faults` even if the failure needs all faults of its run.

@@ -1,0 +1,128 @@
+"""Names the timers that stopped before a missed deadline.
+
+A timer that never fires leaves no step to show. Suppose that a node resends a message every 100 ms,
+crashes, and does not set that timer again when it restarts: the only sign is an absence. A timer
+may also have stopped for a good reason, so these are facts and not causes.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import Any
+
+from splitbrain._runtime.text import join_first
+from splitbrain.report.explanation.candidates import Candidates
+from splitbrain.report.explanation.facts import facts_in, payload, type_name
+from splitbrain.report.explanation.values import format_payload
+from splitbrain.report.number_format import format_timestamp
+from splitbrain.sim.trace.validate import Event
+
+_MAX_NAMED = 3
+_TIMER_WIDTH = 60
+_MIN_FIRINGS = 3  # a timeout that happens to expire twice is not periodic
+
+
+@dataclass
+class _Timer:
+    """A timer of one node.
+
+    Attributes:
+        firings: How often it has fired.
+        is_renewed: Whether its own handler has ever set it again.
+        stop: The firing or the crash since which it has not been pending. None if it is pending,
+            or if the node itself cancelled it.
+        is_pending: Whether it is set.
+    """
+
+    node: str
+    value: Any
+    firings: int = 0
+    is_renewed: bool = False
+    stop: Event | None = None
+    is_pending: bool = True
+
+
+def describe_stopped_timers(candidates: Candidates) -> Iterator[str]:
+    """Yield a sentence on the timers that a needed crash cancelled, or else on a periodic one."""
+    if not (candidates.witness.liveness or candidates.is_stalled):
+        return
+    timers = _follow_timers(candidates)
+    # Of the timers of one class, such as a retry per order, only those of the violation matter.
+    classes = {type_name(payload(one.value)) for one in timers if _is_of_subject(one, candidates)}
+    cancelled: dict[int, list[_Timer]] = {}  # by the id of the crash
+    expired: list[tuple[bool, bool, int, _Timer]] = []
+    for timer in timers:
+        stop = timer.stop
+        if stop is None or stop["id"] > candidates.end or not _is_up(timer.node, candidates):
+            continue
+        is_of_subject = _is_of_subject(timer, candidates)
+        if type_name(payload(timer.value)) in classes and not is_of_subject:
+            continue
+        if stop["kind"] == "crash":
+            if _is_needed(stop, candidates):
+                cancelled.setdefault(stop["id"], []).append(timer)
+        elif timer.is_renewed and timer.firings >= _MIN_FIRINGS:
+            expired.append((is_of_subject, timer.node in candidates.suspects, stop["id"], timer))
+
+    if cancelled:
+        crash = candidates.events[max(cancelled)]
+        names = [_name(timer, candidates) for timer in cancelled[crash["id"]]]
+        noun, verb = ("timer", "was") if len(names) == 1 else ("timers", "were")
+        yield (
+            f"{crash['node']}'s crash at {format_timestamp(crash['t'])} cancelled its {noun} "
+            f"{join_first(names, _MAX_NAMED)}, which {verb} never set again"
+        )
+    elif expired:
+        *_, last_firing, timer = max(expired, key=lambda ranked: ranked[:-1])
+        yield (
+            f"{timer.node}'s timer {_name(timer, candidates)} fired {timer.firings:,} times until "
+            f"{format_timestamp(candidates.events[last_firing]['t'])}, and was never set again"
+        )
+
+
+def _follow_timers(candidates: Candidates) -> list[_Timer]:
+    """Return the servers' timers at the end of the run."""
+    # A program's host runs all of its timers by one of its own, so the trace does not show them.
+    nodes = candidates.servers - candidates.hidden.keys()
+    timers_by_node: dict[str, dict[str, _Timer]] = {node: {} for node in sorted(nodes)}
+    for event in candidates.events.naming(("set", "cancel", "timer", "crash")) if nodes else ():
+        node = event["node"]
+        if (timers := timers_by_node.get(node)) is None:
+            continue
+        if event["kind"] == "crash":
+            for timer in timers.values():
+                if timer.is_pending:
+                    timer.stop, timer.is_pending = event, False
+        fired = timers.get(str(event["value"])) if event["kind"] == "timer" else None
+        if fired is not None:
+            fired.firings += 1
+            fired.stop, fired.is_pending = event, False
+        for effect in event.get("effects", ()):
+            if "set" in effect:
+                timer = timers.setdefault(str(effect["set"]), _Timer(node, effect["set"]))
+                timer.stop, timer.is_pending = None, True
+                timer.is_renewed |= timer is fired
+            elif "cancel" in effect and (cancelled := timers.get(str(effect["cancel"]))):
+                cancelled.is_pending = False
+    return [timer for timers in timers_by_node.values() for timer in timers.values()]
+
+
+def _is_of_subject(timer: _Timer, candidates: Candidates) -> bool:
+    return not candidates.central.isdisjoint(facts_in(payload(timer.value)))
+
+
+def _is_up(node: str, candidates: Candidates) -> bool:
+    """Return whether a node is up at the violation. That the others have no timers is obvious."""
+    changes = candidates.events.of_kinds(("crash", "leave", "recover"), candidates.end)
+    kinds = [event["kind"] for event in changes if event["node"] == node]
+    return not kinds or kinds[-1] == "recover"
+
+
+def _is_needed(crash: Event, candidates: Candidates) -> bool:
+    fault = candidates.fault_behind(crash)
+    return fault is not None and fault["fault"] in candidates.witness.trials.needed
+
+
+def _name(timer: _Timer, candidates: Candidates) -> str:
+    return format_payload(timer.value, _TIMER_WIDTH, candidates.subject)
