@@ -114,8 +114,8 @@ def test_assigned_parameter_stops_explore_but_only_warns_in_a_run() -> None:
 def test_explore_prints_the_command_for_the_largest_completed_bound() -> None:
     words = [f"{__name__}:Retrier", "--nodes", "2", "--invariant", f"{__name__}:anything"]
     done = CliRunner().invoke(main, ["explore", *words, "--states", "50"])
-    assert done.exit_code == 4 and "completed: timeouts 1, all 4 states" in done.output
-    assert "largest bound completed: timeouts 2, all 9 states, verdict ok" in done.stdout
+    assert done.exit_code == 4 and "completed: timeouts 1, 4 states" in done.output
+    assert "largest bound completed: timeouts 2, 9 states, HOLDS" in done.stdout
     command = done.stdout.rpartition("check exactly this: ")[2].splitlines()[0]
     again = CliRunner().invoke(main, ["explore", *shlex.split(command)[2:], "--json"])
     assert (again.exit_code, json.loads(again.stdout)["unique"]) == (0, 9)

@@ -24,7 +24,12 @@ def counts_to_less_than_30(state):
 
 
 def test_both_executions_are_shown_although_the_check_fails_much_later():
-    lost_response = {"at": "50ms", "message": {"from": "n1", "to": "c1"}, "does": "drop", "type": "Response"}
+    lost_response = {
+        "at": "50ms",
+        "message": {"from": "n1", "to": "c1"},
+        "does": "drop",
+        "type": "Response",
+    }
     run = sb.run(
         {
             "protocol": Counter,
