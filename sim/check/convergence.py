@@ -392,8 +392,9 @@ def _differing_entries(values: Sequence[Any], *, is_nested: bool = False) -> Ite
                 yield key
     elif all(isinstance(value, list) for value in values):
         elements = [{*map(msgspec.json.encode, value)} for value in values]
-        unshared = set.union(*elements) - set.intersection(*elements)
-        yield from sorted(unshared) or ["order"]
+        first, *others = elements
+        unshared = first.union(*others) - first.intersection(*others)
+        yield from sorted(unshared) or [b"order"]
     else:
         yield "value"
 

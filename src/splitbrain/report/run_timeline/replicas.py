@@ -75,7 +75,7 @@ def _describe_catch_ups(facts: Sequence[Fact]) -> str:
         entries = pluralize(max(missed), "missed entry", "missed entries")
         clause = with_verb(nodes_of(same), "catches up", "catch up")
         clause += f" on {entries}" if len(missed) == 1 else f" on {min(missed):,} to {entries}"
-        clauses.append(f"{clause}, from {sender}'s snapshot" if sender else clause)
+        clauses.append(clause if sender is None else f"{clause}, from {sender}'s snapshot")
     return first_fitting("; ".join(clauses), with_verb(nodes_of(facts), "catches up", "catch up"))
 
 
