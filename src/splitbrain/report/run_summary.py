@@ -15,7 +15,7 @@ from splitbrain._runtime.text import is_repetition
 from splitbrain.report.assumptions import assumption_lines
 from splitbrain.report.client_links import client_links
 from splitbrain.report.explanation import explain
-from splitbrain.report.explanation.brief import WIDTH, first_few
+from splitbrain.report.explanation.brief import first_few
 from splitbrain.report.maelstrom import missing_key_lines
 from splitbrain.report.many_runs import note_lines
 from splitbrain.report.metrics import metric_lines
@@ -41,6 +41,7 @@ if TYPE_CHECKING:
     from splitbrain.sim.check.result import Result
 
 _DEMO_PREFIX = "demo-"
+_DESCRIPTION_WIDTH = 98
 _MAX_COUNTED_CHECKS = 8
 _MAX_RULES = 5
 _MAX_SKIPPED = 3
@@ -140,10 +141,11 @@ def description_lines(run: RunResult) -> Iterator[str]:
     """Yield the description of a bundled scenario that ran as it is. A demo needs none."""
     is_demo = run.scenario.name.startswith(_DEMO_PREFIX)
     if run.on == "simulator" and not is_demo:
-        text = " ".join(own_description(run.scenario, run.seed).split())
-        yield from textwrap.wrap(
-            text, WIDTH, initial_indent="  ", subsequent_indent="  ", break_on_hyphens=False
-        )
+        text = own_description(run.scenario, run.seed)
+        lines = text.splitlines()  # some end with a command, which should stay apart
+        if any(len(line) > _DESCRIPTION_WIDTH for line in lines):
+            lines = textwrap.wrap(text, _DESCRIPTION_WIDTH, break_on_hyphens=False)
+        yield from (f"  {line}" for line in lines)
 
 
 def without_module(check: str) -> str:

@@ -112,11 +112,10 @@ def operation_facts(
 
 
 def _is_scripted(record: RunRecord) -> bool:
-    """Return whether the scenario lists each operation, so that none is generated load."""
+    """Return whether the operations are scripted, and not load that a metric summarizes."""
     traffic = record.scenario.get("traffic")
     has_load = traffic is not None and not (isinstance(traffic, Mapping) and traffic.get("calls"))
-    workload = record.scenario.get("workload") or ()
-    return not (has_load or any("every" in entry for entry in workload))
+    return not has_load and "broadcasts" not in (record.scenario.get("metrics") or ())
 
 
 def _spans_fault(operation: OperationRecord, fault_times: Sequence[int]) -> bool:
