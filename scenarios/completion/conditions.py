@@ -24,7 +24,12 @@ RISK = 1e-6
 """Where a bound depends on chance, the probability with which a correct protocol may miss it."""
 
 _UNMODELLED_KEYS = ("service", "inbox", "disk", "node_parameters", "simpy", "draw")
-_BYZANTINE_KINDS = ("twin", "disk:wipe", "disk:corrupt", "link:corrupt-deliver")
+_LOSSY_DISKS = ("wipe", "lose-unsynced", "torn")
+_BYZANTINE_KINDS = (
+    *("twin", "link:corrupt-deliver", "disk:corrupt"),
+    *(f"disk:{kind}" for kind in _LOSSY_DISKS),
+)
+_REPEATS = "repeats until the end of the run; limit it with `until`"
 _MAX_NODES_WITH_OWN_LINKS = 200  # each pair is examined
 
 
@@ -56,7 +61,8 @@ class Conditions:
         byzantine: Why a node may behave worse than by crashing, which voids even safety.
         unsteady_clocks: Why the nodes' clocks may be wrong.
         unmodelled: Why no time bound is known.
-        endless: Why the faults are never over.
+        endless: Why the faults may never be over.
+        untimed: Why messages may arrive after a gap or a delay of unknown length.
     """
 
     network: Network
@@ -69,6 +75,7 @@ class Conditions:
     unsteady_clocks: str
     unmodelled: str
     endless: str
+    untimed: str
 
     @property
     def max_down(self) -> int:
@@ -105,6 +112,7 @@ def conditions_of(scenario: Scenario) -> Conditions:
         unsteady_clocks=unsteady_clocks,
         unmodelled=unmodelled,
         endless=next(_endless_faults(scenario), ""),
+        untimed=next(_untimed_faults(scenario), ""),
     )
 
 
@@ -180,9 +188,9 @@ def planned_end_us(fault: f.Fault, scenario: Scenario) -> int | None:
     """
     if fault.until_us is not None:
         return fault.until_us
-    if (after := fault.after) is not None and after.repeat is None and not after.within_us:
+    if _is_triggered_until_end(fault):
         return None
-    if after is not None and (after.for_us or fault.without_end == "instant"):
+    if (after := fault.after) is not None and (after.for_us or fault.without_end == "instant"):
         length_us = (after.repeat or 1) * (after.delay_us + (after.for_us or 0))
         return fault.at_us + (after.within_us or 0) + length_us
     if fault.without_end == "instant" or _counts_messages(fault):
@@ -191,6 +199,10 @@ def planned_end_us(fault: f.Fault, scenario: Scenario) -> int | None:
         return None
     endings = (later for later in scenario.faults if _ends(later, fault))
     return min((later.at_us for later in endings), default=None)
+
+
+def _is_triggered_until_end(fault: f.Fault) -> bool:
+    return fault.after is not None and fault.after.repeat is None and not fault.after.within_us
 
 
 def _has_length(fault: f.Fault) -> bool:
@@ -210,6 +222,8 @@ def _ends(later: f.Fault, fault: f.Fault) -> bool:
     """Return whether ``later`` is sure to end ``fault`` on all of its nodes."""
     is_ending = f.NAMES[type(later)] == fault.ended_by and later.after is None
     if not is_ending or later.at_us <= fault.at_us:
+        return False
+    if isinstance(fault, f.Crash) and fault.escape is not None:  # it waits for the node's next step
         return False
     ended: f.Targets = getattr(later, "targets", (f.Target("all"),))
     if any(target.kind == "all" for target in ended):
@@ -233,16 +247,25 @@ def _permanent_crashes(scenario: Scenario) -> tuple[frozenset[NodeId], int]:
     named: list[NodeId] = []
     unnamed = 0
     for fault in scenario.faults:
-        if not isinstance(fault, f.Crash) or planned_end_us(fault, scenario) is not None:
-            continue
-        for target in fault.targets:
+        for target in _targets_left_down(fault, scenario):
             if target.kind == "node":
                 named.append(target.name)
+            elif fault.after is not None and fault.after.repeat is None:
+                unnamed += fault.after.max_down or len(scenario.nodes)
             else:
                 repeat = 1 if fault.after is None else fault.after.repeat or 1
                 unnamed += repeat * _max_selected(target, fault, scenario)
     down = frozenset(node for node in named if node in scenario.nodes)  # a client may crash too
     return down, min(unnamed, len(scenario.nodes) - len(down))
+
+
+def _targets_left_down(fault: f.Fault, scenario: Scenario) -> f.Targets:
+    # A node that writes to a full disk crashes, and the end of that fault does not restart it.
+    if isinstance(fault, f.Disk) and fault.kind == "full":
+        return fault.targets
+    if isinstance(fault, f.Crash) and not _has_length(fault):
+        return fault.targets if planned_end_us(fault, scenario) is None else ()
+    return ()
 
 
 def _max_selected(target: f.Target, fault: f.Fault, scenario: Scenario) -> int:
@@ -251,14 +274,28 @@ def _max_selected(target: f.Target, fault: f.Fault, scenario: Scenario) -> int:
     if target.kind in ("rack", "zone", "region"):
         return len(scenario.topology.nodes_in_domain(target.kind, target.name))
     if target.name == "leader":
-        # A leader that is cut off or paused still has the role after its successor is elected.
-        is_cut_off = scenario.nemesis == AUTO or any(
-            other.at_us < fault.at_us <= (planned_end_us(other, scenario) or fault.at_us)
-            for other in scenario.faults
-            if other.affects == "network" or other.stops == "pause"
-        )
-        return 2 if is_cut_off else 1
+        return 1 + _max_deposed_leaders(fault, scenario)
     return len(scenario.nodes)
+
+
+def _max_deposed_leaders(fault: f.Fault, scenario: Scenario) -> int:
+    """Return how many nodes may still have the role of leader, beside the latest, at a fault.
+
+    A leader that is cut off, paused or slow keeps the role after its successor is elected, until
+    that one's next heartbeat gets through.
+    """
+    options = getattr(scenario.maker()(scenario.nodes[0]), "options", None)
+    slowest_us = _network(scenario, _links(scenario)).slowest_us
+    notice_us = getattr(options, "heartbeat_us", 0) + 2 * slowest_us
+    count = 1 if scenario.nemesis == AUTO else 0
+    for other in scenario.faults:
+        can_depose = other.affects in ("network", "speed", "disk") or other.stops == "pause"
+        if not can_depose or (fault.after is None and other.at_us >= fault.at_us):
+            continue
+        end_us = None if _has_open_end(other) else planned_end_us(other, scenario)
+        if end_us is None or fault.at_us <= end_us + other.longest_delay_us + notice_us:
+            count += 1 if other.after is None else other.after.repeat or len(scenario.nodes)
+    return count
 
 
 def repeats_until_end(entry: object) -> bool:
@@ -275,9 +312,42 @@ def _endless_faults(scenario: Scenario) -> Iterator[str]:
     for fault in scenario.faults:
         is_tolerable = fault.without_end in ("permanent", "background") and not _has_length(fault)
         if planned_end_us(fault, scenario) is None and not is_tolerable:
-            yield f"{name_fault(fault)} never ends; give it a length with `for`"
+            yield _why_endless(fault, scenario)
     if any(map(repeats_until_end, scenario.raw.get("faults") or ())):
-        yield "a fault repeats until the end of the run; limit it with `until`"
+        yield f"a fault {_REPEATS}"
+
+
+def _why_endless(fault: f.Fault, scenario: Scenario) -> str:
+    if _repeats_with_ends(fault):
+        return f"{name_fault(fault)} {_REPEATS}"
+    verb = "is not sure to end" if _may_be_ended(fault, scenario) else "never ends"
+    return f"{name_fault(fault)} {verb}; give it a length with `for`"
+
+
+def _repeats_with_ends(fault: f.Fault) -> bool:
+    return _is_triggered_until_end(fault) and (
+        _has_length(fault) or fault.without_end == "instant" or _counts_messages(fault)
+    )
+
+
+def _may_be_ended(fault: f.Fault, scenario: Scenario) -> bool:
+    """Return whether another entry could end a fault, as ``resume: leader`` could end a pause."""
+    return any(
+        f.NAMES[type(other)] == fault.ended_by or (fault.stops and isinstance(other, f.Restart))
+        for other in scenario.faults
+        if other.at_us >= fault.at_us or other.after is not None
+    )
+
+
+def _untimed_faults(scenario: Scenario) -> Iterator[str]:
+    """Yield the faults without a planned end that let messages through again, or delay them."""
+    for fault in scenario.faults:
+        is_tolerable = fault.is_background and not _has_length(fault)
+        is_restart = fault.affects == "process" and fault.stops != "pause"
+        if is_tolerable or is_restart or planned_end_us(fault, scenario) is not None:
+            continue
+        if _repeats_with_ends(fault) or _may_be_ended(fault, scenario) or fault.longest_delay_us:
+            yield _why_endless(fault, scenario)
 
 
 # -- what the protocols or the bounds do not allow for --------------------------------------------
@@ -287,8 +357,8 @@ def _byzantine_faults(scenario: Scenario, links: Iterable[LinkSpec | None]) -> I
     for fault in scenario.faults:
         if isinstance(fault, f.Twin):
             yield "a twin is Byzantine, and the protocol tolerates only crashes"
-        elif isinstance(fault, f.Disk) and (fault.kind == "wipe" or not fault.detected):
-            yield f"{name_fault(fault)} destroys data that the protocol takes to be durable"
+        elif isinstance(fault, f.Disk) and (fault.kind in _LOSSY_DISKS or not fault.detected):
+            yield f"{name_fault(fault)} can destroy data that the protocol takes to be durable"
     for link in (*links, *scenario.faults):
         if isinstance(link, LinkSpec | f.Link) and link.corrupt and link.corrupt_mode == "deliver":
             yield "corrupted messages are delivered, and the protocol trusts what it receives"

@@ -53,6 +53,8 @@ def default_duration_us(
         planned_us += [call.at_us for call in (*traffic.calls, *traffic.also)]
     # What must hold from a deadline on is watched for half as long again.
     duration_us = max(planned_us) + bound_us * 3 // 2
+    if conditions.has_open_end:  # the event or the messages that a fault waits for may come late
+        duration_us *= 2
     if has_nemesis:
         duration_us = max(duration_us, _BOUNDS_UNDER_NEMESIS * bound_us)
     return round_up(duration_us, digits=2)

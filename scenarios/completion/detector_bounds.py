@@ -24,6 +24,8 @@ from splitbrain.sim.faults import faults as f
 _MAX_CALM = 30  # a longer history only dilutes a gap
 _MAX_GAPS = 30  # as many as calm heartbeats, which gives the largest variance
 _FOLLOWING = 120  # the regular heartbeats that follow a disturbance
+_MAX_TIMEOUT = 10_000  # in intervals; a run that waited for a longer one would seem to hang
+_GUESSED_TIMEOUT = 10  # in intervals; without a bound, the default duration still needs a figure
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,10 +56,12 @@ class Timeouts(NamedTuple):
         longest_us: The longest silence that it tolerates.
         mistaken_us: For how long after the faults it can still suspect a live peer, or None if it
             may never stop.
+        unbounded: Why no bound follows from it, or "". With a reason, the figures are guesses.
     """
 
     longest_us: int
     mistaken_us: int | None
+    unbounded: str = ""
 
 
 class _Heartbeat(NamedTuple):
@@ -108,6 +112,17 @@ def arrivals_of(
 @lru_cache(maxsize=256)  # a sweep completes its scenario for every seed
 def timeouts_of(fresh: Estimator, arrivals: Arrivals) -> Timeouts:
     """Feed an estimator each of the worst sequences of heartbeats."""
+    guess_us = _GUESSED_TIMEOUT * arrivals.interval_us
+    try:
+        timeouts = _measure_timeouts(fresh, arrivals)
+    except Exception as error:  # in a user's estimator; a run that meets it shows the user's line
+        return Timeouts(guess_us, None, f"the estimator raised {error!r} on trial heartbeats")
+    if timeouts.longest_us > _MAX_TIMEOUT * arrivals.interval_us:
+        return Timeouts(guess_us, None, f"the timeout can exceed {_MAX_TIMEOUT:,} intervals")
+    return timeouts
+
+
+def _measure_timeouts(fresh: Estimator, arrivals: Arrivals) -> Timeouts:
     network, interval_us = arrivals.network, arrivals.interval_us
     # A heartbeat may come late by the jitter, and the mean may have been learned from early ones.
     needed_us = interval_us + 2 * network.jitter_us

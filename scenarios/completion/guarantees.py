@@ -14,11 +14,12 @@ from typing import Any
 
 from splitbrain.protocols.derived_defaults import is_default
 from splitbrain.scenarios.checks.deadline_advice import round_up
-from splitbrain.scenarios.completion.conditions import RISK, Conditions, planned_end_us
+from splitbrain.scenarios.completion.conditions import RISK, Conditions, Network, planned_end_us
 from splitbrain.scenarios.completion.detector_bounds import arrivals_of, timeouts_of
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.core_protocols import CoreProtocol
 from splitbrain.scenarios.traffic.spec import WorkItem
+from splitbrain.sim.faults.faults import Fire
 from splitbrain.sim.units import format_duration
 
 CHECKS_WITH_BOUNDS: Mapping[str, tuple[str, ...]] = {
@@ -32,6 +33,7 @@ CHECKS_WITH_BOUNDS: Mapping[str, tuple[str, ...]] = {
 }
 """The checks that require a bound which `guarantees_of` derives, by registered protocol."""
 _MIN_FAILURE = 0.1  # no round of an election or of gossip is taken to be safer than this
+_MIN_EXCHANGED = 0.01  # the least probability that both a gossip request and its answer arrive
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,27 +86,39 @@ def _heartbeat(scenario: Scenario, node: Any, conditions: Conditions) -> Iterato
     arrivals = arrivals_of(scenario, conditions, interval_us, node.estimator_reset_gap_us)
     first_beat = node.first_beat_us or 0
     first_beat_us = first_beat if isinstance(first_beat, int) else first_beat[1]
+    # A late start delays every heartbeat, for an estimator that expects them at fixed times.
+    late_us = max(0, first_beat_us - interval_us)
+    delayed = Network(network.fastest_us + late_us, network.slowest_us + late_us, network.loss)
+    arrivals = replace(arrivals, network=delayed)
     grace_us = 0 if is_default(node.initial_grace_us) else node.initial_grace_us or 0
     # The last heartbeat before a crash, or the first after a fault, is up to this far away.
     heard_us = max(interval_us, first_beat_us) + network.slowest_us
-    unmodelled = conditions.unmodelled or _unmodelled_parameters(scenario, "peers", "monitors")
+    unmodelled = _first(
+        conditions.unmodelled,
+        _unmodelled_parameters(scenario, "peers", "monitors"),
+        conditions.untimed,
+    )
     if node.initial_grace_us is None:
         unmodelled = unmodelled or "with `initial_grace: null`, a peer may never be suspected"
+    if any(isinstance(fault, Fire) and fault.type != "Expire" for fault in scenario.faults):
+        unmodelled = unmodelled or "no time bound is known if `fire` can send a heartbeat early"
     has_crash = bool(conditions.max_down or conditions.nemesis_us)
 
     for name, fresh in node.detectors:
-        longest_us, mistaken_us = timeouts_of(fresh, arrivals)
+        longest_us, mistaken_us, unbounded = timeouts_of(fresh, arrivals)
+        unknown = unmodelled or unbounded
         # The sequences that were tried are a sample, so leave a margin.
-        timeout_us = max(longest_us, node.first_heartbeat_timeout_us(name), grace_us) * 11 // 10
+        first_us = 0 if unbounded else node.first_heartbeat_timeout_us(name)
+        timeout_us = max(longest_us, first_us, grace_us) * 11 // 10
         detection_us = timeout_us + heard_us + 2 * (node.max_local_pause_us or 0)
         bound_us = max(detection_us, (mistaken_us or 0) + 2 * heard_us)
-        inaccurate = _first(unmodelled, conditions.endless, conditions.lossy)
+        inaccurate = _first(unknown, conditions.endless, conditions.lossy)
         if mistaken_us is None:
             inaccurate = inaccurate or "the timeout can be too short for a heartbeat that is late"
         detector = name if len(node.detectors) > 1 else ""
 
         # Completeness needs no timely links, so it replaces ◇P where accuracy cannot be demanded.
-        has_only_completeness = bool(inaccurate) and not unmodelled
+        has_only_completeness = bool(inaccurate) and not unknown
         imperfect = inaccurate
         if has_only_completeness and not has_crash:
             imperfect += " (completeness alone needs a node that crashes for good)"
@@ -113,7 +127,7 @@ def _heartbeat(scenario: Scenario, node: Any, conditions: Conditions) -> Iterato
         yield Guarantee(
             "strong-completeness",
             detection_us + arrivals.stale_us,
-            unmodelled,
+            unknown,
             detector,
             is_in_auto=has_only_completeness and has_crash,
         )
@@ -134,6 +148,8 @@ def _gossip(scenario: Scenario, site: Any, conditions: Conditions) -> Iterator[G
         _unmodelled_parameters(scenario, "members", "neighbours", "connection_limit"),
         conditions.endless,
     )
+    if not unless and (1 - conditions.network.loss) ** 2 < _MIN_EXCHANGED:
+        unless = "a link loses almost every message until the end of the run"
     if not unless and site.k is not None:
         unless = (
             f"with `k: {site.k}`, a rumor may die out before it reaches everyone; "
@@ -154,7 +170,7 @@ def _cycles_to_spread(site: Any, n_nodes: int, conditions: Conditions) -> int:
     """
     n_peers = max(1, n_nodes - 1)
     live_peers = max(1, n_peers - conditions.max_down)
-    exchanged = max(0.01, (1 - conditions.network.loss) ** 2)  # a request and its answer
+    exchanged = max(_MIN_EXCHANGED, (1 - conditions.network.loss) ** 2)
     useful = exchanged * live_peers / n_peers
     # The probabilities that none of a node's own calls succeeds, and that nobody calls it.
     calls_fail = (1 - useful) ** site.fanout
@@ -225,7 +241,7 @@ def _raft(scenario: Scenario, server: Any, conditions: Conditions) -> Iterator[G
     shortest_us, longest_us = options.election_timeout_us
     slowest_us = conditions.network.slowest_us
     # A rival can time out until the candidate's request for votes arrives, after any pre-vote.
-    rival_share = 3 * slowest_us / max(1, longest_us - shortest_us)
+    rival_share = 3 * max(1, slowest_us) / max(1, longest_us - shortest_us)
     unless = _first(
         conditions.unmodelled,
         _unmodelled_parameters(scenario, "members", "voters", "learners"),
@@ -245,6 +261,10 @@ def _raft(scenario: Scenario, server: Any, conditions: Conditions) -> Iterator[G
     rounds = 2 + ceil(log(RISK) / log(split_vote))
     election_us = rounds * (longest_us + 4 * slowest_us)
     yield Guarantee("eventual-leader", election_us, unless)
+    if not unless and (options.batch_us or options.max_uncommitted):
+        unless = "no time bound is known if the leader batches or refuses requests"
+    if not unless and 0 < options.session_lifetime_us < scenario.duration_us:
+        unless = "a client's session may expire"
     yield _progress(scenario, conditions, election_us, unless)
 
 

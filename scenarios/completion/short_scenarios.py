@@ -191,11 +191,14 @@ def _auto_checks(
     """Return the entries of ``checks``, and the guarantees that are left out."""
     chosen: dict[tuple[str, str], Guarantee] = {}  # by check and detector
     omitted: list[Omission] = []
+    # A transaction's deadline counts from its start, if that is after the faults.
+    first_call_us = min((item.at_us for item in draft.workload), default=0)
+    start_us = max(conditions.faults_end_us, first_call_us)
     for guarantee in guarantees:
         if not guarantee.is_in_auto:
             continue
         why = guarantee.unless
-        due_us = conditions.faults_end_us + guarantee.bound_us
+        due_us = start_us + guarantee.bound_us
         is_too_short = guarantee.bound_us and due_us >= draft.duration_us
         # A protocol with nothing else to check keeps the check, which then asks for a longer run.
         has_safety = any(not other.bound_us for other in chosen.values())

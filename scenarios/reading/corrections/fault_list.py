@@ -57,6 +57,8 @@ def correct_faults(draft: Draft) -> None:
         hint = f"write `{format_flow(entry)}`"
         if "link" in entry and "delay" in entry and "delay" not in written[index]:
             hint = f"to add to the links' latency, {hint}"
+        if {"from", "to"} <= written[index].keys() and "link" in entry and "both" not in entry:
+            hint += ", which affects both directions unless you add both: false"
         draft.add(FieldError(written[index], _ALLOWED, path=paths[index], hint=hint), place)
 
 

@@ -1,11 +1,15 @@
 """Derived bounds never convict a correct protocol, and every check of ``auto`` can fail."""
 
+from dataclasses import dataclass
+
 import pytest
 
 import splitbrain as sb
 from splitbrain.protocols.commit.two_phase import TwoPhaseCommit
 from splitbrain.protocols.consensus.raft.server import RaftServer
+from splitbrain.protocols.detectors.timeouts import FixedTimeout
 from splitbrain.protocols.dissemination.rumor import RumorMongering
+from splitbrain.scenarios.loader import ScenarioError
 from tests.scenarios.completion.generated import PROTOCOLS, runs_of
 
 
@@ -123,3 +127,190 @@ def test_auto_checks_can_fail_under_the_auto_nemesis(bug):
     scenario = sb.load({**bug, "nemesis": "auto", "checks": "auto"})
     assert not scenario.completion.omitted
     assert any(violated(sb.run(scenario, seed, trace=False)) for seed in range(1, 31))
+
+
+def crash_of_leader(at):
+    return {"at": at, "crash": "leader"}
+
+
+ELECTED = {"observes": "BecameLeader"}
+LOST_WRITES = [
+    {"at": "1s", "for": "2s", "disk": "all", "fault": "lose-unsynced"},
+    {"at": "2s", "for": "500ms", "crash": "all"},
+]
+LATE_CRASH = {"at": "27s", "crash": "n1"}
+NFD_S = {"detectors": {"nfd-s": {}}}
+BROKEN_ASSUMPTIONS = {
+    "lost writes in raft": ("raft", {"faults": LOST_WRITES}, "durable"),
+    "lost writes in 2pc": ("2pc", {"faults": LOST_WRITES}, "durable"),
+    "nemesis loses writes": ("2pc", {"nemesis": {"kinds": ["disk:torn", "crash"]}}, "disk:torn"),
+    "full disks": (
+        "raft",
+        {"faults": [{"at": "1s", "for": "2s", "disk": "all", "fault": "full"}]},
+        "majority",
+    ),
+    "every leader crashes": (
+        "raft",
+        {"faults": [{"at": "0s", "after": ELECTED, "repeat": "all", "crash": "trigger"}]},
+        "majority",
+    ),
+    "two paused leaders": (
+        "raft",
+        {
+            "faults": [
+                {"at": "1s", "for": "5s", "pause": "leader"},
+                {"at": "2s", "for": "5s", "pause": "leader"},
+                crash_of_leader("3s"),
+            ]
+        },
+        "majority",
+    ),
+    "slow leader": (
+        "raft",
+        {
+            "nodes": 3,
+            "faults": [
+                {"at": "1s", "for": "5s", "slow": "leader", "factor": 10000},
+                crash_of_leader("3s"),
+            ],
+        },
+        "majority",
+    ),
+    "leader that has just rejoined": (
+        "raft",
+        {
+            "nodes": 3,
+            "parameters": {"check_quorum": False},
+            "faults": [
+                {"at": "1s", "for": "2s", "partition": {"isolate": "leader"}},
+                crash_of_leader("3001ms"),
+            ],
+        },
+        "majority",
+    ),
+    "leader paused by a trigger": (
+        "raft",
+        {
+            "nodes": 3,
+            "faults": [
+                {"at": "0s", "after": ELECTED, "for": "2s", "pause": "trigger"},
+                crash_of_leader("2100ms"),
+            ],
+        },
+        "majority",
+    ),
+    "recovery before the crash": (
+        "raft",
+        {
+            "nodes": 3,
+            "faults": [
+                {"at": "1s", "crash": "n1", "escape": 1},
+                {"at": "1001ms", "recover": "n1"},
+                {"at": "1s", "crash": "n2"},
+            ],
+        },
+        "majority",
+    ),
+    "pause ended node by node": (
+        "phi-accrual",
+        {
+            "faults": [
+                {"at": "5s", "pause": ["n1", "n2"]},
+                {"at": "25s", "resume": "n1"},
+                {"at": "25s", "resume": "n2"},
+                LATE_CRASH,
+            ]
+        },
+        "not sure to end",
+    ),
+    "pauses at every heartbeat": (
+        "phi-accrual",
+        {
+            "faults": [
+                {
+                    "at": "5s",
+                    "after": {"sends": "Heartbeat", "node": "n1"},
+                    "repeat": "all",
+                    "for": "10s",
+                    "pause": "trigger",
+                },
+                LATE_CRASH,
+            ]
+        },
+        "repeats until the end",
+    ),
+    "late first heartbeat": ("heartbeat", {"parameters": {**NFD_S, "first_beat": "5s"}}, "late"),
+    "early heartbeats": (
+        "heartbeat",
+        {
+            "parameters": NFD_S,
+            "faults": [
+                {"at": "1s", "every": "10ms", "times": 5, "fire": "n1", "type": "BeatDue"},
+                {"at": "5s", "crash": "n1"},
+            ],
+        },
+        "early",
+    ),
+    "dead links": ("gossip", {"link": {"loss": "100%"}}, "almost every message"),
+}
+
+
+@pytest.mark.moderate
+@pytest.mark.parametrize("case", BROKEN_ASSUMPTIONS)
+def test_auto_does_not_convict_a_protocol_whose_assumption_is_broken(case):
+    protocol, sections, reason = BROKEN_ASSUMPTIONS[case]
+    run = sb.run({"protocol": protocol, **sections, "checks": "auto"}, trace=False)
+    assert run.verdict.verdict != "violated"
+    assert any(reason in omission.why for omission in run.scenario.completion.omitted)
+
+
+def test_election_timeout_without_a_range_has_no_bound_even_without_latency():
+    raw = {"protocol": "raft", "link": {"latency": "0ms"}, "checks": "auto"}
+    scenario = sb.load({**raw, "parameters": {"election_timeout": ["150ms", "150ms"]}})
+    assert "split votes" in dict(scenario.completion.omitted)["eventual-leader"]
+
+
+@pytest.mark.parametrize("parameters", [{"session_lifetime": "50ms"}, {"batch": "2s"}])
+def test_progress_has_no_derived_bound_if_the_leader_may_fail_or_hold_a_request(parameters):
+    raw = {"protocol": "raft", "parameters": parameters, "traffic": {"clients": 1}}
+    with pytest.raises(ScenarioError, match="cannot be derived"):
+        sb.load({**raw, "checks": ["progress"]})
+
+
+def test_bound_of_atomic_commit_is_left_out_if_the_first_transaction_is_too_late_to_miss_it():
+    call = {"at": "5s", "node": "n1", "invoke": "Transact", "with": {"read": ["n2/x"]}}
+    scenario = sb.load({"protocol": "2pc", "duration": "6s", "workload": [call], "checks": "auto"})
+    assert "duration: 7.2s" in dict(scenario.completion.omitted)["the time bound of atomic-commit"]
+
+
+def test_default_duration_leaves_time_for_a_fault_that_counts_messages():
+    drops = {"at": "1s", "message": {"from": "n1", "to": "n2"}, "does": "drop", "times": 5}
+    assert sb.run({"protocol": "heartbeat", "faults": [drops], "checks": "auto"}).passed
+
+
+@dataclass(frozen=True)
+class WaitsForYears(FixedTimeout):
+    def heartbeat(self, sequence, now_us):
+        return WaitsForYears(last_us=now_us)
+
+    def deadline_us(self):
+        return None if self.last_us is None else self.last_us + 10**15
+
+
+@dataclass(frozen=True)
+class FailsLater(FixedTimeout):
+    def heartbeat(self, sequence, now_us):
+        if sequence > 50:
+            raise OverflowError
+        return FailsLater(last_us=now_us)
+
+
+@pytest.mark.parametrize(
+    ("estimator", "reason"), [("WaitsForYears", "10,000 intervals"), ("FailsLater", "Overflow")]
+)
+def test_faulty_estimator_gets_no_bound_and_a_short_run(estimator, reason):
+    detectors = {"mine": {"use": f"{__name__}:{estimator}"}}
+    raw = {"protocol": "heartbeat", "parameters": {"detectors": detectors}, "checks": "auto"}
+    scenario = sb.load(raw)
+    assert not scenario.checks and scenario.duration_us < 60 * sb.SECOND
+    assert reason in dict(scenario.completion.omitted)["eventually-perfect"]

@@ -328,3 +328,9 @@ TEXTS = st.text("an1e0x.,:#-| \n\\\"'{é\u00a0", max_size=5) | st.sampled_from(
 @given(st.dictionaries(TEXTS, TEXTS | st.integers(-9, 9) | st.lists(TEXTS, max_size=2), max_size=2))
 def test_a_shown_value_reads_back_unchanged(value):
     assert yaml(format_flow(value)) == value
+
+
+def test_line_for_a_fault_from_one_node_to_another_says_that_it_affects_both_directions():
+    fault = {"type": "drop", "from": "n1", "to": "n2", "time": "1s"}
+    with pytest.raises(ScenarioError, match="both directions unless you add both: false"):
+        from_value({"protocol": "raft", "faults": [fault], "checks": "auto"})
