@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import sys
+from contextlib import closing
 from dataclasses import dataclass, replace
 from importlib.util import find_spec
 from multiprocessing import active_children
@@ -56,6 +57,14 @@ class TestWithMatplotlib:
         assert named[0] in done.stdout
 
     @pytest.mark.slow
+    def test_a_second_plot_follows_the_first(self, splitbrain: Splitbrain) -> None:
+        done = splitbrain("run", "paxos-duelling", "--out", "duel")
+        named = json.loads(Path("duel/result.json").read_text())["artifacts"]["figures"]
+        names = ["operations.png", "operations.svg", "spacetime.png", "spacetime.svg"]
+        assert [Path(path).name for path in named] == names
+        assert done.stdout.splitlines()[-2:] == [f"plot:     {named[0]}", f"also:     {named[2]}"]
+
+    @pytest.mark.slow
     def test_run_and_plot_choose_the_same_kind(self, splitbrain: Splitbrain) -> None:
         splitbrain("run", "two-phase-coordinator-crash")
         (drawn,) = Path("runs").glob("*/*.svg")
@@ -99,6 +108,16 @@ class TestBackgroundPlots:
         assert list(beside) == ["suspicion.png", "suspicion.svg"]
 
     @pytest.mark.slow
+    @pytest.mark.usefixtures("run")
+    def test_the_child_draws_a_spacetime_diagram_too(self) -> None:
+        run = run_scenario(load_scenario("two-generals"), 1)
+        with closing(figures.Painter()) as painter:
+            painter.submit(figures._plots_of(run))
+            drawn = painter.figures()
+        assert next(iter(drawn)) == "spacetime.png"
+        assert b"<!-- Decided(attack) -->" in drawn["spacetime.svg"]
+
+    @pytest.mark.slow
     @pytest.mark.long
     @pytest.mark.parametrize("name", [VIOLATED, "raft-figure-8"])
     @pytest.mark.usefixtures("run")
@@ -107,7 +126,7 @@ class TestBackgroundPlots:
         with figures.early_painter(replace(scenario, metrics=("elections",))) as painter:
             assert painter is not None
             run = run_scenario(scenario, 1)
-            painter.submit(run)
+            painter.submit(figures._plots_of(run))
             assert painter.figures() == figures.figures_of(run, remarks=False) != {}
 
     def test_no_painter_starts_early_if_a_plot_is_unlikely(self, run: RunResult) -> None:

@@ -11,7 +11,10 @@ from splitbrain.protocols.canonical import to_json_data
 from splitbrain.sim.trace.query import Filter
 from splitbrain.views.artifacts import write_run
 from splitbrain.views.plots.errors import PlotError
-from splitbrain.views.plots.registry import KINDS, figure_files
+from splitbrain.views.plots.registry import KINDS, WHOLE_RUN, run_figure
+from splitbrain.views.plots.single_run_results import view
+from splitbrain.views.plots.stored_plots import choose_plots
+from splitbrain.views.plots.style import plot_style, render_formats
 from splitbrain.views.sql.value_encoding import cell
 from tests.views.any_values import AWKWARD, VALUES, Entry, run_with
 
@@ -43,10 +46,12 @@ def test_run_folder_and_sql_keep_any_values(tmp_path_factory, values):
 def test_plots_are_drawn_or_declined_for_any_values(values):
     run, drawn = run_with(values), set()
     for kind in KINDS:
-        with suppress(PlotError):
-            figure_files(run, kind, [".svg"])
+        with suppress(PlotError), plot_style():
+            render_formats(run_figure(run, kind, WHOLE_RUN), [".svg"])
             drawn.add(kind)
     assert drawn >= ({"timeline", "operations", "spacetime"} if values else {"timeline"})
+    stored = choose_plots(view(run)).render([".svg"])
+    assert ("operations.svg" in stored) == bool(values)
 
 
 @sb.process

@@ -30,6 +30,7 @@ from splitbrain.views.plots.registry import (
     MULTI_RUN_KINDS,
     default_multi_run_kind,
     default_plot_kind,
+    fitted_figure,
     multi_run_figure,
     run_figure,
 )
@@ -232,9 +233,9 @@ def plan_plot(
         raise ArgumentError(f"{source} is one run; a {kind} plot needs a campaign or a sweep")
     else:
         data, prefix = _run_data(source, seed, overrides)
+        draw = run_figure if kind else fitted_figure
         kind = kind or default_plot_kind(data, choice)
-        draw = partial(run_figure, data, kind, choice=choice)
-        return PlotJob(kind, draw, Path(f"{prefix}{kind}.svg"))
+        return PlotJob(kind, partial(draw, data, kind, choice), Path(f"{prefix}{kind}.svg"))
     kind = kind or default_multi_run_kind(many)
     return PlotJob(kind, partial(multi_run_figure, many, kind, metrics), folder / f"{kind}.svg")
 

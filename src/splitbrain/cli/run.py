@@ -297,7 +297,8 @@ def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
     elif verbose:
         _print_footer(last_lines(result))
     elif plots := result["artifacts"]["figures"]:
-        _print_footer([f"plot:     {plots[0]}"])
+        others = [f"also:     {plot}" for plot in plots[1:] if plot.endswith(".png")]
+        _print_footer([f"plot:     {plots[0]}", *others])
     if verbose and not settings.silent and settings.on == "simulator":
         note(speed(run))
     return worst_exit_code([run.verdict.verdict])

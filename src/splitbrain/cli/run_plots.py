@@ -11,7 +11,6 @@ import sys
 import threading
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import closing, contextmanager, suppress
-from dataclasses import replace
 from functools import partial
 from importlib import import_module
 from importlib.util import find_spec
@@ -28,6 +27,7 @@ if TYPE_CHECKING:
 
     from splitbrain.scenarios.model import Scenario
     from splitbrain.scenarios.runs.result import RunResult
+    from splitbrain.views.plots.stored_plots import StoredPlots
 
 MAX_FORK_EVENTS = 200_000
 """The event count above which a run takes too much memory to plot in a forked process."""
@@ -40,13 +40,16 @@ _PLOTTED_METRICS = frozenset(
 """Metrics computed from the same observations as a default plot, which they therefore predict."""
 
 
-def kind_of(run: RunResult) -> str | None:
-    """Return a run's default kind of plot, or None if that would show nothing of the protocol."""
-    from splitbrain.views.plots.registry import WHOLE_RUN, default_plot_kind
+def _plots_of(run: RunResult) -> StoredPlots:
     from splitbrain.views.plots.single_run_results import view
+    from splitbrain.views.plots.stored_plots import choose_plots
 
-    kind = default_plot_kind(view(run), WHOLE_RUN)
-    return None if kind == "timeline" else kind
+    return choose_plots(view(run), may_read_messages=_installed() and _is_short(run))
+
+
+def _is_short(run: RunResult) -> bool:
+    recorder = run.cluster.recorder
+    return recorder is not None and recorder.next_id <= MAX_FORK_EVENTS
 
 
 def check_plot_path(path: Path) -> None:
@@ -66,10 +69,12 @@ def check_plot_path(path: Path) -> None:
 
 def draw_into(run: RunResult, path: Path) -> None:
     """Plot ``run`` and save the image at ``path``."""
-    from splitbrain.views.plots import plot_run
+    from splitbrain.views.plots.style import plot_style, save
 
     path.parent.mkdir(parents=True, exist_ok=True)
-    plot_run(run, kind_of(run) or "timeline", path)
+    plots = _plots_of(run)
+    with plot_style():
+        save(plots.figure(plots.kinds[0] if plots.kinds else "timeline"), path)
 
 
 def figures_of(run: RunResult, *, remarks: bool) -> Mapping[str, bytes]:
@@ -78,16 +83,17 @@ def figures_of(run: RunResult, *, remarks: bool) -> Mapping[str, bytes]:
     The result is empty if matplotlib is not installed or the run has nothing to plot.
     """
     from splitbrain.views.plots import PlotError
-    from splitbrain.views.plots.registry import figure_files
 
-    kind = kind_of(run)
-    if kind is None:
+    plots = _plots_of(run)
+    if not plots.kinds:
         return {}
     if _installed():
         try:
-            return figure_files(run, kind, _ENDINGS)
+            return plots.render(_ENDINGS)
         except PlotError as error:
             why = str(error)
+    elif plots.kinds == ["timeline"]:  # too little to install matplotlib for
+        return {}
     else:
         why = f"it needs matplotlib; {how_to_install('plot')}"
     if remarks:
@@ -107,15 +113,10 @@ class Painter:
         self._process.start()
         theirs.close()
 
-    def submit(self, run: RunResult) -> None:
-        """Start rendering the plots of ``run``."""
-        from splitbrain.views.plots.replayed_levels import heartbeat_arrivals
-        from splitbrain.views.plots.single_run_results import view
-
+    def submit(self, plots: StoredPlots) -> None:
+        """Start rendering the plots."""
         try:
-            data = view(run)  # default plots read no other events of the trace than these:
-            data = replace(data, recorded=heartbeat_arrivals(data).copy)
-            pickle.dump((data, kind_of(run)), self._job)
+            pickle.dump(plots, self._job)
             self._job.flush()
             self._pipe.send(None)
         except Exception:  # such as an observation that cannot be pickled
@@ -139,20 +140,18 @@ class Painter:
     def _paint(self, pipe: Connection) -> None:
         signal.signal(signal.SIGINT, signal.SIG_IGN)  # the parent handles Ctrl-C and kills us
         self._pipe.close()
-        gc.disable()  # this process ends after one figure
+        gc.disable()  # this process ends after one run
         os.environ["OPENBLAS_NUM_THREADS"] = "1"  # idle threads would spin on the parent's core
         with suppress(Exception):  # the parent tries again, and reports it
             import ctypes
 
             ctypes.CDLL(None).prctl(_DIE_WITH_PARENT, signal.SIGKILL)
-            from splitbrain.views.plots.registry import figure_files
-
+            import_module("splitbrain.views.plots.stored_plots")
             for name in ("figure", "backends.backend_agg", "backends.backend_svg"):
                 import_module(f"matplotlib.{name}")
             pipe.recv()
             self._job.seek(0)
-            data, kind = pickle.load(self._job)
-            pipe.send(figure_files(data, kind, _ENDINGS))
+            pipe.send(pickle.load(self._job).render(_ENDINGS))
 
 
 @contextmanager
@@ -174,13 +173,13 @@ def plot_in_background(
     If forking is not possible or the child fails, that function renders them itself.
     """
     in_process = partial(figures_of, run, remarks=remarks)
-    recorder = run.cluster.recorder
-    short = recorder is not None and recorder.next_id <= MAX_FORK_EVENTS
-    if not short or kind_of(run) is None or (child := painter or _new_painter()) is None:
+    can_fork = _is_short(run) and (painter is not None or (_installed() and _may_fork()))
+    plots = _plots_of(run) if can_fork else None
+    if plots is None or not plots.kinds or (child := painter or _new_painter()) is None:
         yield in_process
         return
     with closing(child):
-        child.submit(run)
+        child.submit(plots)
         yield lambda: child.figures() or in_process()
 
 

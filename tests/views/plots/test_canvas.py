@@ -30,7 +30,7 @@ def test_figure_follows_rcparams(rumor) -> None:
     assert tuple(figure.get_size_inches()) == (9, 5)
     assert axes.lines[0].get_color() == "red"
     assert (axes.yaxis.label.get_size(), axes.texts[0].get_size()) == (18, 14)
-    assert figure.get_suptitle() == "Rumors" and rumor.digest in figure.get_supxlabel()
+    assert figure.get_suptitle() == "Rumors" and rumor.digest[:8] in figure.get_supxlabel()
 
 
 def test_drawing_into_an_axes_leaves_the_rest_of_the_figure_alone(rumor) -> None:

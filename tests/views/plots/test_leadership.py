@@ -38,7 +38,7 @@ def test_roles_plot_labels_terms_outcomes_and_faults(
         "latency, ms",
         "unavailable",
         "fail",
-        "info",
+        "unknown",
         f"ok ({ok:,})",
     ):
         assert text in shown, text

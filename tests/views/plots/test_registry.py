@@ -64,7 +64,7 @@ def test_windowed_plot_keeps_earlier_state(
     raft_run: RunResult, kind: str, plot_text: PlotText
 ) -> None:
     shown = plot_text(raft_run, kind, Choice((1_500_000, 1_900_000)))
-    assert str(raft_run.digest) in shown
+    assert f"trace {raft_run.digest[:8]}" in shown
     if kind != "latency":  # whose axis is no time of the run
         assert {"1.50", "1.60", "1.90"} <= set(shown.splitlines())
         assert not {"1.40", "2.00"} & set(shown.splitlines())

@@ -31,7 +31,7 @@ def test_suspicion_plot_is_fully_labelled(run: RunResult, plot_text: PlotText) -
     for text in (
         DETECTORS["title"],
         "scenario drawn · seed 1",
-        str(run.digest),
+        f"trace {run.digest[:8]}\n",
         "n4 crashes",
         "n4 down",
         "n2 paused",

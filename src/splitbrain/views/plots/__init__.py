@@ -5,7 +5,8 @@ Output is byte-for-byte reproducible for a given matplotlib version. Matplotlib 
 ``plot`` extra and imported lazily.
 
 `registry` lists the plot kinds, each of which has its own module. They share `single_run_results`
-(input data), `swimlanes` (rows of bars on a time axis) and `style`.
+(input data), `swimlanes` (rows of bars on a time axis) and `style`. If the user names no kind,
+`fitted_plots` chooses the panels, and `stored_plots` chooses the files of a run's folder.
 
 Each of the first eight faults gets a row of text, which names the nodes that a role or a random
 choice selected. For link faults and ``slow`` faults only ``result.json`` records those nodes, so a

@@ -2,18 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from math import log10
+from collections.abc import Iterable, Sequence
+from math import ceil, floor, log10
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.sim.check.availability import ClientOperation, Unavailability
 from splitbrain.sim.units import format_duration
 from splitbrain.views.plots.errors import PlotError
+from splitbrain.views.plots.listed_operations import OUTCOME_NAMES
 from splitbrain.views.plots.single_run_results import RunView, Span
 from splitbrain.views.plots.style import (
     BLACK,
     COLOURS,
     DASHES,
+    Panel,
     label_log_axis,
     legend_above,
     seconds,
@@ -46,25 +48,28 @@ def operations_figure(run: RunView) -> Figure:
     """
     if not run.operations:
         raise PlotError("this run has no client operations to plot; add traffic to the scenario")
+    return time_figure(run, [*performance_panels(run, letters=True), *fault_panel(run)])
+
+
+def performance_panels(run: RunView, *, letters: bool = False) -> list[Panel]:
+    """Return the panels of latency, throughput and outcomes. See `draw_latencies` for letters."""
     out = run.outages
-    panels = (
-        (1.9, lambda axes: draw_latencies(axes, run, out, letters=True)),
+    return [
+        (1.9, lambda axes: draw_latencies(axes, run, out, letters=letters)),
         (1.2, lambda axes: _draw_rates(axes, run)),
         *lanes_panel(outcome_lanes(run, out), run.span),
-        *fault_panel(run),
-    )
-    return time_figure(run, panels)
+    ]
 
 
-def outcome_lanes(run: RunView, out: Unavailability) -> list[Lane]:
-    """Return a timeline row for each operation outcome (ok, fail, info) and for unavailability."""
+def outcome_lanes(run: RunView, out: Unavailability | None = None) -> list[Lane]:
+    """Return a row for each outcome (ok, fail, unknown), and one for the outages ``out``."""
     lanes = []
     for kind, (colour, _) in _OUTCOME_STYLES.items():
         times = _completion_times(run, kind)
         if times or (kind == "ok" and run.operations):
             spans = _occupied_spans(times, run.span)
-            lanes.append(Lane(f"{kind} ({len(times):,})", spans, colour))
-    if out.windows:
+            lanes.append(Lane(f"{OUTCOME_NAMES[kind]} ({len(times):,})", spans, colour))
+    if out is not None and out.windows:
         spans = [(gap.from_us, gap.to_us) for gap in out.windows]
         lanes.append(Lane("unavailable", spans, BLACK))
     return lanes
@@ -110,17 +115,32 @@ def draw_latencies(axes: Axes, run: RunView, out: Unavailability, *, letters: bo
     shade(axes, run, letters=letters)
     _shade_outages(axes, out)
     axes.set_yscale("log")
+    latencies: list[float] = []
     for kind, (colour, marker) in _OUTCOME_STYLES.items():
         points = _downsample((o for o in run.operations if o.kind == kind), run.span)
         if points:
             x, y = zip(*points, strict=True)
             size = 2.2 if kind == "ok" else 4.5
-            axes.plot(x, y, marker, color=colour, markersize=size, label=kind)
+            axes.plot(x, y, marker, color=colour, markersize=size, label=OUTCOME_NAMES[kind])
+            latencies += y
     axes.set_ylabel("latency, ms")
-    axes.margins(y=0.08)
-    low, high = axes.get_ylim()
-    label_log_axis(axes.yaxis, (1, 2, 5) if high < 40 * low else (1,))
+    if 0 in latencies:
+        _scale_from_zero(axes, [ms for ms in latencies if ms])
+    else:
+        axes.margins(y=0.08)
+        low, high = axes.get_ylim()
+        label_log_axis(axes.yaxis, (1, 2, 5) if high < 40 * low else (1,))
     _legend(axes, shaded=bool(out.windows), above=1.05 if letters else 1.0)
+
+
+def _scale_from_zero(axes: Axes, positive: Sequence[float]) -> None:
+    """Put zero, which a logarithmic axis lacks, one decade below the other latencies."""
+    lowest = floor(log10(min(positive, default=1)))
+    highest = ceil(log10(max(positive, default=1)))
+    ticks = [0, *(10.0**exponent for exponent in range(lowest, highest + 1))]
+    axes.set_yscale("symlog", linthresh=ticks[1], linscale=0.9)
+    axes.set_yticks(ticks, [f"{tick:,.10g}" for tick in ticks])
+    axes.set_ylim(-0.2 * ticks[1], 1.2 * ticks[-1])
 
 
 def _legend(axes: Axes, *, shaded: bool, above: float) -> None:
@@ -139,11 +159,9 @@ def _downsample(operations: Iterable[ClientOperation], span: Span) -> list[tuple
         if one.completed_us is None or one.latency_us is None:
             continue
         if begin <= one.completed_us <= end:
-            ms = max(one.latency_us, 1) / 1000
             column = (one.completed_us - begin) * _COLUMNS // (end - begin)
-            seen.setdefault(
-                (column, round(_ROWS_PER_DECADE * log10(ms))), (seconds(one.completed_us), ms)
-            )
+            row = round(_ROWS_PER_DECADE * log10(one.latency_us)) if one.latency_us else -1
+            seen.setdefault((column, row), (seconds(one.completed_us), one.latency_us / 1000))
     return list(seen.values())
 
 
@@ -155,7 +173,8 @@ def _draw_rates(axes: Axes, run: RunView) -> None:
         times = _completion_times(run, kind)
         if times or kind == "ok":
             x, y = _rates(times, run.span, width)
-            axes.plot(x, y, drawstyle="steps-post", color=colour, linestyle=dashes, label=kind)
+            name = OUTCOME_NAMES[kind]
+            axes.plot(x, y, drawstyle="steps-post", color=colour, linestyle=dashes, label=name)
     axes.set_ylim(bottom=0)
     axes.set_ylabel("operations/s")
     axes.set_title(f"throughput in {format_duration(width)} bins", loc="left")

@@ -5,9 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
+from splitbrain.report.run_timeline.operations import format_call
+from splitbrain.report.run_timeline.values import revive
 from splitbrain.sim.cluster.twins import SUFFIX
 from splitbrain.sim.reasons import decode_drop_reason
 from splitbrain.sim.trace.query import value_type_name
+from splitbrain.views.plots.observation_labels import observation_labels
 from splitbrain.views.plots.single_run_results import Span
 from splitbrain.views.plots.trace_observations import event_observations
 
@@ -31,12 +34,15 @@ class StepMarker(NamedTuple):
     """A node's step at time ``t`` (µs), marked in the space-time diagram.
 
     ``step`` is the event kind, and ``text`` names the observations that the step emitted.
+    ``labels`` are longer forms of that, such as ``Decided(attack)``, of which the longest is first.
+    An invocation that emitted nothing has its request as a label.
     """
 
     t: int
     node: str
     step: str
     text: str
+    labels: tuple[str, ...] = ()
 
 
 def message_arrows(
@@ -74,7 +80,17 @@ def step_markers(events: Iterable[Event], span: Span) -> Iterator[StepMarker]:
     A message delivery gets a marker only if its handler emitted an observation.
     """
     for event in events:
-        if event["kind"] in ("start", "timer", "operation", "message"):
-            text = ", ".join(seen.kind for seen in event_observations(event))
-            if span[0] <= event["t"] <= span[1] and (text or event["kind"] != "message"):
-                yield StepMarker(event["t"], event["node"], event["kind"], text)
+        is_step = event["kind"] in ("start", "timer", "operation", "message")
+        if not is_step or not span[0] <= event["t"] <= span[1]:
+            continue
+        observed = list(event_observations(event))
+        if not observed and event["kind"] == "message":
+            continue
+        text = ", ".join(seen.kind for seen in observed)
+        labels: tuple[str, ...] = ()
+        if len(observed) == 1:
+            labels = observation_labels(text, observed[0].fields)[:-1]
+        elif not observed and event["kind"] == "operation":
+            _, request = format_call(revive(event.get("value")))
+            labels = (request,)
+        yield StepMarker(event["t"], event["node"], event["kind"], text, labels)

@@ -3,19 +3,27 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
+from splitbrain.views.plots.canvas import current_canvas
 from splitbrain.views.plots.client_operations import operations_figure
 from splitbrain.views.plots.distributions import distributions_figure, latency_figure
 from splitbrain.views.plots.errors import PlotError
+from splitbrain.views.plots.fitted_plots import (
+    fitted_operations_figure,
+    fitted_roles_figure,
+    fitted_suspicion_figure,
+    without_idle_time,
+)
 from splitbrain.views.plots.in_doubt import doubt_intervals, in_doubt_figure
-from splitbrain.views.plots.leadership import roles_figure
+from splitbrain.views.plots.leadership import has_election, roles_figure
 from splitbrain.views.plots.plot_filters import Choice
 from splitbrain.views.plots.rumor_spread import gossip_figure
 from splitbrain.views.plots.single_run_results import RunView, view
 from splitbrain.views.plots.spacetime import spacetime_figure
-from splitbrain.views.plots.style import FORMATS, plot_style, render_formats, save
+from splitbrain.views.plots.style import FORMATS, plot_style, save
 from splitbrain.views.plots.suspicion import suspicion_figure
 from splitbrain.views.plots.sweep_figure import most_telling, sweep_figure
 from splitbrain.views.plots.timeline import timeline_figure
@@ -71,6 +79,14 @@ KINDS: dict[str, PlotKind] = {
 }
 """The plot kinds available for a single run, by name."""
 
+_FITTED: dict[str, Callable[[RunView], Figure]] = {
+    "operations": fitted_operations_figure,
+    "timeline": fitted_operations_figure,
+    "roles": fitted_roles_figure,
+    "in-doubt": in_doubt_figure,
+}
+"""The default plots that leave out the idle start and end of a run, by their kind."""
+
 
 _KIND_BY_OBSERVATION = {
     "Suspect": "suspicion",
@@ -97,6 +113,8 @@ def default_plot_kind(run: RunView, choice: Choice) -> str:
     if choice.pairs or choice.only:
         return "suspicion" if choice.pairs else "spacetime"
     found = kind_for(seen.kind for seen in run.observations)
+    if found == "roles" and not has_election(run):  # only Byzantine nodes claimed to lead
+        found = None
     if found in (None, "gossip") and (run.story.leaderships or run.story.candidacies):
         return "roles"
     if found is None and doubt_intervals(run.within(choice.window) if choice.window else run):
@@ -129,18 +147,6 @@ def plot_run(
         return save(run_figure(run, kind, choice), path)
 
 
-def figure_files(run: RunResult | RunView, kind: str, endings: Sequence[str]) -> dict[str, bytes]:
-    """Render one plot in several formats and return the contents by file name (``roles.svg``).
-
-    Raises:
-        PlotError: If the run has no data for this plot kind.
-        MissingExtra: If matplotlib is not installed.
-    """
-    with plot_style():
-        drawn = render_formats(run_figure(run, kind, WHOLE_RUN), endings)
-    return {f"{kind}{ending}": data for ending, data in drawn.items()}
-
-
 def run_figure(run: RunResult | RunView | str | Path, kind: str, choice: Choice) -> Figure:
     """Draw one run on the current canvas. The arguments are those of `plot_run`."""
     if kind not in KINDS:
@@ -149,6 +155,19 @@ def run_figure(run: RunResult | RunView | str | Path, kind: str, choice: Choice)
     if choice.window is not None:
         data = data.within(choice.window)
     return KINDS[kind].draw(data, choice)
+
+
+def fitted_figure(run: RunView, kind: str, choice: Choice = WHOLE_RUN) -> Figure:
+    """Draw a plot whose kind the user has not named, with the panels that suit the run."""
+    if current_canvas().ax is not None:  # it has no room for more panels
+        return run_figure(run, kind, choice)
+    run = replace(run, is_fitted=True)
+    shown = run if choice.window is None else run.within(choice.window)
+    if kind == "suspicion":
+        return fitted_suspicion_figure(shown, choice.pairs)
+    if kind in _FITTED:
+        return _FITTED[kind](without_idle_time(run) if choice.window is None else shown)
+    return run_figure(run, kind, choice)
 
 
 # -- many runs ----------------------------------------------------------------------------------

@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain.report.run_timeline.record import RunRecord, record_run, record_trace
+from splitbrain.scenarios.changed_settings import bundled_original, describe_changed_settings
 from splitbrain.scenarios.process.class_loading import protocols_named
 from splitbrain.scenarios.runs.run_directory import read_result
 from splitbrain.sim.check.availability import (
@@ -32,7 +33,13 @@ from splitbrain.sim.trace.replay import OperationReplay, TraceOperation
 from splitbrain.sim.trace.validate import ENVIRONMENT, TraceError
 from splitbrain.sim.units import format_duration, parse_duration
 from splitbrain.views.plots.errors import PlotError
+from splitbrain.views.plots.listed_operations import (
+    ListedOperation,
+    counterexample_of_result,
+    counterexample_of_run,
+)
 from splitbrain.views.plots.recorded_events import RecordedEvents
+from splitbrain.views.plots.run_details import LazyDetails, RunDetails
 from splitbrain.views.plots.shown_facts import ShownFacts, facts_from_observations, shown_facts
 from splitbrain.views.plots.story import Story, read_story
 from splitbrain.views.plots.trace_observations import ObservationReader, TraceObservation
@@ -99,6 +106,13 @@ class RunView:
             computed from the trace.
         violation_nodes: The nodes that the first violation names.
         story: The facts that the timeline derives.
+        details: Returns the further facts that a default plot draws.
+        counterexample: The operations of the first violation.
+        changes: The settings and the seeded bug in which the run differs from the bundled scenario
+            whose title it has.
+        violation: What the first violation is, in the words of its check.
+        is_fitted: Whether the plot may have rows that the kind's fixed layout lacks.
+        note: A remark for the footer.
     """
 
     name: str
@@ -120,6 +134,12 @@ class RunView:
     accrual_detectors: Mapping[str, Estimator] = field(default_factory=dict, compare=False)
     violation_nodes: tuple[str, ...] = ()
     story: Story = field(default_factory=Story, compare=False, repr=False)
+    details: Callable[[], RunDetails] = field(default=RunDetails, compare=False, repr=False)
+    counterexample: Sequence[ListedOperation] = field(default=(), compare=False, repr=False)
+    changes: str = ""
+    violation: str = ""
+    is_fitted: bool = False
+    note: str = ""
     _known: _FactsOfData | None = field(default=None, compare=False, repr=False, kw_only=True)
 
     @property
@@ -153,6 +173,12 @@ class RunView:
         if found is None or given_us not in (None, found.threshold_us):  # a caller's own view
             return find_outages(self.operations, self.end_us, given_us)
         return found
+
+    @property
+    def has_violation_row(self) -> bool:
+        """Whether the plot states the violation in a row below the faults."""
+        at_us = self.violated_us
+        return self.is_fitted and at_us is not None and self.begin_us <= at_us <= self.end_us
 
     def within(self, window: Span) -> RunView:
         """Return a copy that plots only ``window``.
@@ -214,12 +240,26 @@ def _from_file(path: Path) -> RunView:
 
 
 def _with_first_violation(run: RunView, checks: Iterable[Mapping[str, Any]]) -> RunView:
-    """Add the time and the nodes of the earliest violation in JSON check results, if any."""
-    found = [one["counterexample"] for one in checks if "counterexample" in one]
+    """Add the earliest violation in JSON check results, if there is one."""
+    found = [one for one in checks if "counterexample" in one]
     if not found:
         return run
-    first = min(found, key=lambda one: one["time_us"])
-    return replace(run, violated_us=first["time_us"], violation_nodes=tuple(first.get("nodes", ())))
+    check = min(found, key=lambda one: one["counterexample"]["time_us"])
+    first = check["counterexample"]
+    return replace(
+        run,
+        violated_us=first["time_us"],
+        violation_nodes=tuple(first.get("nodes", ())),
+        violation=" ".join(str(check.get("why", "")).split()),
+    )
+
+
+def _describe_changes(raw: Mapping[str, Any]) -> str:
+    original, bug = bundled_original(raw), raw.get("mistake")
+    changes = [describe_changed_settings(raw)]
+    if original is not None and bug != original.raw.get("mistake"):
+        changes.append(f"seeded bug {bug}" if bug else "no seeded bug")
+    return ", ".join(filter(None, changes))
 
 
 def _sort_faults(faults: Iterable[FaultSpan]) -> tuple[FaultSpan, ...]:
@@ -268,6 +308,9 @@ def _from_result(run: RunResult) -> RunView:
         ),
         recorded=tuple if recorder is None else RecordedEvents(recorder),
         story=story,
+        details=LazyDetails(record),
+        counterexample=counterexample_of_run(run),
+        changes=_describe_changes(run.scenario.raw),
     ).with_facts(shown_facts(record))
     return _with_first_violation(shown, [found.to_json() for _, found in run.checks])
 
@@ -337,6 +380,9 @@ def _from_trace(
         ),
         faults=_sort_faults(_fault_spans(record, happened, story)),
         story=story,
+        details=LazyDetails(record),
+        counterexample=counterexample_of_result(result),
+        changes=_describe_changes(raw),
         thresholds=_thresholds([detectors]),
         accrual_detectors=_accrual_detectors([detectors], len(trace.events)),
         operations=operations,

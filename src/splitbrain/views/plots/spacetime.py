@@ -9,11 +9,12 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from statistics import median
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain.sim.units import format_duration
 from splitbrain.views.plots.canvas import font_scale, ink, paper
 from splitbrain.views.plots.errors import PlotError
+from splitbrain.views.plots.label_layout import LabelLayout
 from splitbrain.views.plots.message_arrows import (
     MessageArrow,
     StepMarker,
@@ -53,7 +54,17 @@ _LANE = 0.4  # inches
 _LINE = "#9A9A9A"
 _OTHERS: Any = {"color": "#8A8A8A", "linestyle": "-"}
 _STEPS = {"operation": ("D", "invocation"), "timer": ("o", "timer"), "start": ("|", "start")}
+_MAX_WITH_VALUES = 12  # with more observations of a kind, their values would hide the arrows
 _CHAR_WIDTH = 0.0098  # width of a character, as a fraction of the axis
+
+
+class Diagram(NamedTuple):
+    """The messages and the steps in a window, and the number of messages in the whole run."""
+
+    window: Span
+    arrows: Sequence[MessageArrow]
+    steps: Sequence[StepMarker]
+    total: int
 
 
 def spacetime_figure(run: RunView, only: Filter | None = None, *, whole: bool = False) -> Figure:
@@ -68,6 +79,11 @@ def spacetime_figure(run: RunView, only: Filter | None = None, *, whole: bool = 
         PlotError: If the run has no trace, or the selection contains no messages or more than
             :data:`MAX_MESSAGES`.
     """
+    return draw_diagram(run, select_diagram(run, only, whole=whole))
+
+
+def select_diagram(run: RunView, only: Filter | None = None, *, whole: bool = False) -> Diagram:
+    """Read from the trace what `spacetime_figure` draws, with the same arguments and errors."""
     events = run.recorded()
     if not events:
         raise PlotError(
@@ -76,6 +92,7 @@ def spacetime_figure(run: RunView, only: Filter | None = None, *, whole: bool = 
         )
     shown = only.matches if only else lambda event: True
     found = message_arrows(events, run.span, shown)
+    total = len(found)
     if found and not whole:
         run = run.within(_default_window(run, found))
         found = message_arrows(events, run.span, shown)
@@ -88,7 +105,7 @@ def spacetime_figure(run: RunView, only: Filter | None = None, *, whole: bool = 
             f"too many messages to plot: {len(found):,} from {_format_span(run.span)}, limit "
             f"{MAX_MESSAGES}; use a shorter --window, or --only 'type={found[0].kind}'"
         )
-    return _figure(run, found, list(step_markers(events, run.span)))
+    return Diagram(run.span, found, list(step_markers(events, run.span)), total)
 
 
 def _format_span(span: Span) -> str:
@@ -96,10 +113,24 @@ def _format_span(span: Span) -> str:
 
 
 def _default_window(run: RunView, found: Sequence[MessageArrow]) -> Span:
-    """Choose a window that starts just before the first fault and spans a few round trips."""
+    """Choose a window of a few round trips.
+
+    It has the whole exchange if that is short. Otherwise it ends at a violation that messages led
+    up to, or else starts just before the first fault that messages follow.
+    """
     length = 25 * _median_latency_us(found)
-    first = run.faults[0].start_us if run.faults else found[0].sent_us
-    begin = max(run.begin_us, first - length // 4)
+    first_us = min(one.sent_us for one in found)
+    last_us = max(found[-1].end_us, max((one.t for one in run.observations), default=0))
+    if len(found) <= DEFAULT_MESSAGES and last_us - first_us <= 4 * length:
+        margin = (last_us - first_us) // 12 + 1
+        return first_us - margin, last_us + margin
+    # A violation at the very end of the run is a missed deadline, whose cause lies further back.
+    if run.violated_us is not None and run.begin_us < run.violated_us < run.facts.end_us:
+        window = _window_until(run.violated_us, length, found)
+        if window is not None:
+            return window
+    first = run.faults[0].start_us if run.faults else first_us
+    begin = max(run.begin_us, min(first, found[-1].end_us) - length // 4)
     after = sorted(one.sent_us for one in found if one.end_us >= begin) or [begin]
     begin = max(begin, after[0] - length // 20)
     end = min(begin + length, run.end_us)
@@ -109,20 +140,33 @@ def _default_window(run: RunView, found: Sequence[MessageArrow]) -> Span:
     return begin, min(end, last + length // 20)
 
 
+def _window_until(end_us: int, length: int, found: Sequence[MessageArrow]) -> Span | None:
+    """Return a window that ends just after ``end_us``, if messages arrive in it."""
+    recent = [one for one in found if end_us - length <= one.end_us <= end_us]
+    if not recent:
+        return None
+    begin_us = min(one.sent_us for one in recent[-DEFAULT_MESSAGES // 2 :])
+    begin_us = max(begin_us, end_us - length)
+    margin = (end_us - begin_us) // 12 + 1
+    return begin_us - margin, end_us + margin
+
+
 def _median_latency_us(found: Iterable[MessageArrow]) -> int:
     """Return the median latency of delivered messages in µs."""
     taken = [one.end_us - one.sent_us for one in found if not one.lost]
     return max(1, round(median(taken))) if taken else 1000
 
 
-def _figure(run: RunView, found: Sequence[MessageArrow], steps: Sequence[StepMarker]) -> Figure:
+def draw_diagram(run: RunView, diagram: Diagram) -> Figure:
+    """Draw a diagram of ``run``, without reading its trace."""
+    run, found, steps = run.within(diagram.window), diagram.arrows, diagram.steps
     rows = {node: row for row, node in enumerate(_nodes(run, found, steps))}
 
     def draw(axes: Axes) -> None:
         shade(axes, run, letters=True)
         _draw_lines(axes, run, rows)
         labels, kinds, latency_us = (
-            _LabelLayout(run.span, _CHAR_WIDTH * text_magnification(axes)),
+            LabelLayout(run.span, _CHAR_WIDTH * text_magnification(axes)),
             _message_styles(found),
             _median_latency_us(found),
         )
@@ -136,7 +180,7 @@ def _figure(run: RunView, found: Sequence[MessageArrow], steps: Sequence[StepMar
         axes.spines["left"].set_visible(False)
         _legend(axes, kinds, found, steps)
 
-    panels = [(_LANE * len(rows) + 0.15, draw), *fault_panel(run)]
+    panels = [(_LANE * max(3, len(rows)) + 0.15, draw), *fault_panel(run)]
     figure = time_figure(run, panels, f"{len(found)} messages, from {_format_span(run.span)}")
     panels_of(figure)[-1].ticklabel_format(axis="x", useOffset=False)
     return figure
@@ -163,7 +207,7 @@ def _draw_lines(axes: Axes, run: RunView, rows: dict[str, int]) -> None:
 
 
 def _draw_steps(
-    axes: Axes, steps: Iterable[StepMarker], rows: dict[str, int], labels: _LabelLayout
+    axes: Axes, steps: Iterable[StepMarker], rows: dict[str, int], labels: LabelLayout
 ) -> None:
     """Mark timer, start and invocation events in the space-time diagram.
 
@@ -174,33 +218,19 @@ def _draw_steps(
         of_kind = [one for one in here if one.step == kind]
         x, y = [seconds(one.t) for one in of_kind], [rows[one.node] for one in of_kind]
         axes.plot(x, y, marker, color=ink(), markersize=3.2, markerfacecolor=paper(), zorder=4)
-    frequency = Counter(one.text for one in here)
-    for one in sorted(here, key=lambda one: (frequency[one.text], one.t)):
-        if one.text and labels.take(one.t, rows[one.node], len(one.text)):
-            annotate(axes, one.text, (seconds(one.t), rows[one.node]), xytext=(2, 5), **_SMALL)
+    observing = [one for one in here if one.text or one.labels]
+    frequency = Counter(one.text for one in observing)
+    for one in sorted(observing, key=lambda one: (frequency[one.text], one.t)):
+        row = rows[one.node]
+        longer = one.labels if frequency[one.text] <= _MAX_WITH_VALUES else ()
+        for text in filter(None, (*longer, one.text)):
+            if side := labels.choose_side(one.t, row, len(text)):
+                place = {"xytext": (2 if side == "left" else -2, 5), "ha": side}
+                annotate(axes, text, (seconds(one.t), row), **place, **_SMALL)
+                break
 
 
 _SMALL: Any = {"fontsize": 6.5, "zorder": 6, "boxed": True}
-
-
-class _LabelLayout:
-    """Tracks the space occupied by labels so that they do not overlap."""
-
-    def __init__(self, span: Span, char_width: float) -> None:
-        self._char_width = char_width
-        self._begin, self._length = span[0], span[1] - span[0]
-        self._taken: list[tuple[float, float, float]] = []
-
-    def take(self, at_us: float, row: float, letters: int) -> bool:
-        start = (at_us - self._begin) / self._length
-        end = start + self._char_width * letters + 0.01
-        if end > 1.04 or any(
-            start < there_end and there_start < end and abs(row - there_row) < 0.4
-            for there_start, there_end, there_row in self._taken
-        ):
-            return False
-        self._taken.append((start, end, row))
-        return True
 
 
 # -- messages -----------------------------------------------------------------------------------
@@ -250,7 +280,7 @@ def _draw_lost(
     lost: Iterable[MessageArrow],
     rows: dict[str, int],
     latency_us: int,
-    labels: _LabelLayout,
+    labels: LabelLayout,
 ) -> None:
     """Mark each dropped message with an X and the reason for the drop.
 

@@ -40,6 +40,8 @@ DASHES: tuple[Any, ...] = ("-", (0, (5, 1.5)), (0, (1.2, 1.2)), (0, (6, 1.5, 1.2
 MARKERS = ("o", "s", "^", "D", "v", "P", "X", "*")
 SECOND = 1_000_000
 FORMATS = (".svg", ".png", ".pdf")
+_DIGEST_LENGTH = 8  # as in the name of a run's folder
+_MAX_TITLE = 160
 Panel = tuple[float, "Callable[[Axes], object]"]
 """A subplot: its height in inches and the function that draws it."""
 
@@ -148,6 +150,8 @@ def _mark_violation(axes: Sequence[Axes], run: RunView) -> None:
         return
     for axis in axes:
         axis.axvline(seconds(at_us), color=VIOLATION_COLOUR, linewidth=1.2, zorder=5)
+    if run.has_violation_row:
+        return
     late = at_us - run.begin_us > 0.8 * (run.end_us - run.begin_us)
     place = {"xytext": (-3 if late else 3, -9), "ha": "right" if late else "left"}
     top = {"xycoords": axes[0].get_xaxis_transform(), "color": VIOLATION_COLOUR, "zorder": 6}
@@ -227,11 +231,14 @@ def seconds(us: float) -> float:
 
 def caption(figure: Figure, run: RunView, more: str = "") -> None:
     """Add the run's title, and a footer with the scenario, seed and digest to reproduce it."""
-    digest = f"trace {run.digest}" if run.digest else "not recorded"
-    text = f"scenario {run.name} · seed {run.seed} · {digest}"
-    add_title_and_note(
-        figure, f"{text}\n{more}" if more else text, truncate_label(run.title or run.name, 90)
-    )
+    digest = f"trace {run.digest[:_DIGEST_LENGTH]}" if run.digest else "not recorded"
+    footer = f"scenario {run.name} · seed {run.seed} · {digest}"
+    if notes := " · ".join(filter(None, (more, run.note))):
+        footer += f"\n{notes}"
+    title = shorten_label(run.title or run.name, _MAX_TITLE)
+    if run.changes:  # with them, the title may no longer be true
+        title += f"\n{shorten_label(f'changed: {run.changes}', _MAX_TITLE)}"
+    add_title_and_note(figure, footer, title)
 
 
 def add_title_and_note(figure: Figure, note: str, title: str = "") -> None:
@@ -343,6 +350,14 @@ def _freeze_layout(figure: Figure) -> None:
 
 def _rounded(pair: Sequence[float]) -> tuple[float, float]:
     return round(float(pair[0]), 4), round(float(pair[1]), 4)
+
+
+def shorten_label(text: str, max_length: int) -> str:
+    """Shorten ``text`` to at most ``max_length`` characters, between two words if possible."""
+    if len(text) <= max_length:
+        return text
+    words, space, _ = text[:max_length].rpartition(" ")
+    return f"{words}…" if space and words else truncate_label(text, max_length)
 
 
 def truncate_label(text: str, max_length: int) -> str:

@@ -11,11 +11,12 @@ from splitbrain.views.plots.canvas import current_canvas, font_scale, ink, paper
 from splitbrain.views.plots.single_run_results import FaultSpan, RunView, Span
 from splitbrain.views.plots.style import (
     BLACK,
+    VIOLATION_COLOUR,
     Panel,
     annotate,
     seconds,
+    shorten_label,
     text_magnification,
-    truncate_label,
 )
 
 if TYPE_CHECKING:
@@ -40,6 +41,7 @@ class Lane:
     hatch: str = ""
     text: str = ""
     marks: Sequence[int] = ()
+    is_alarm: bool = False
 
 
 def lanes_height(count: int) -> float:
@@ -71,7 +73,9 @@ def draw_lanes(axes: Axes, lanes: Sequence[Lane], span: Span) -> None:
         draw_bars(axes, height, lane, span, thick)
         if lane.marks:
             times = [seconds(at) for at in lane.marks]
-            axes.plot(times, [height] * len(times), "v", markersize=5, color=ink(), clip_on=False)
+            axes.plot(
+                times, [height] * len(times), "v", markersize=5, color=_ink_of(lane), clip_on=False
+            )
     axes.set_ylim(len(lanes) - 0.4, -0.6)
     axes.set_yticks(range(len(lanes)), [lane.label for lane in lanes], fontsize=7.5 * font_scale())
     axes.tick_params(axis="y", length=0)
@@ -102,6 +106,16 @@ def clip_spans(bars: Iterable[Span], span: Span) -> list[Span]:
     return [(start, end) for start, end in cut_off if start < end]
 
 
+def subtract_spans(span: Span, holes: Iterable[Span]) -> list[Span]:
+    """Return the parts of ``span`` outside the ``holes``, which are in order and disjoint."""
+    parts, at = [], span[0]
+    for start, end in clip_spans(holes, span):
+        parts.append((at, start))
+        at = end
+    parts.append((at, span[1]))
+    return [part for part in parts if part[0] < part[1]]
+
+
 def _extent(lane: Lane, span: Span) -> tuple[float, float]:
     """Return where a lane's bars and marks begin and end, as fractions of the axis."""
     places = [*lane.marks, *(at for bar in lane.bars for at in bar)]
@@ -114,9 +128,9 @@ def _annotate_beside(axes: Axes, row: int, lane: Lane, span: Span, columns: int)
     first, last = _extent(lane, span)
     width, gap = (len(lane.text) + 2) / columns, 3 if lane.bars else 7
     if width <= 1 - last:
-        _annotate_lane(axes, lane.text, (last, row), xytext=(gap, 0))
+        _annotate_lane(axes, lane, lane.text, (last, row), xytext=(gap, 0))
     elif width <= first:
-        _annotate_lane(axes, lane.text, (first, row), xytext=(-gap, 0), ha="right")
+        _annotate_lane(axes, lane, lane.text, (first, row), xytext=(-gap, 0), ha="right")
     else:
         return False
     return True
@@ -124,21 +138,30 @@ def _annotate_beside(axes: Axes, row: int, lane: Lane, span: Span, columns: int)
 
 def _annotate_above(axes: Axes, row: int, lane: Lane, span: Span, columns: int) -> None:
     """Write the lane's text in the upper part of its row."""
-    text = truncate_label(lane.text, columns)
+    text = shorten_label(lane.text, columns)
     x = max(0, min(_extent(lane, span)[0], 1 - len(text) / columns))
-    _annotate_lane(axes, text, (x, row - 0.19), xytext=(1, 0))
+    _annotate_lane(axes, lane, text, (x, row - 0.19), xytext=(1, 0))
 
 
-def _annotate_lane(axes: Axes, text: str, at: tuple[float, float], **place: Any) -> None:
-    look = {"va": "center", "in_layout": False, "boxed": True}
+def _annotate_lane(
+    axes: Axes, lane: Lane, text: str, at: tuple[float, float], **place: Any
+) -> None:
+    look = {"va": "center", "in_layout": False, "boxed": True, "color": _ink_of(lane), "zorder": 6}
     annotate(axes, text, at, xycoords=axes.get_yaxis_transform(), **look, **place)
+
+
+def _ink_of(lane: Lane) -> Any:
+    return VIOLATION_COLOUR if lane.is_alarm else ink()
 
 
 # -- faults -----------------------------------------------------------------------------------
 
 
 def fault_lanes(run: RunView) -> list[Lane]:
-    """Return a row for each of the window's first `MAX_FAULTS` faults, and one for the rest."""
+    """Return a row for each of the window's first `MAX_FAULTS` faults, and one for the rest.
+
+    A default plot has one more row, for the violation.
+    """
     lanes = []
     for letter, fault, lasted in _visible_faults(run):
         marks = () if lasted else (fault.start_us,)
@@ -146,6 +169,10 @@ def fault_lanes(run: RunView) -> list[Lane]:
     if rest := lanes[MAX_FAULTS:]:
         bars, instants = [b for one in rest for b in one.bars], [t for o in rest for t in o.marks]
         lanes[MAX_FAULTS:] = [Lane(f"{len(rest)} more", bars, FAULT, marks=instants)]
+    if run.has_violation_row and run.violated_us is not None:
+        lanes.append(
+            Lane("violated", (), text=run.violation, marks=[run.violated_us], is_alarm=True)
+        )
     return lanes
 
 

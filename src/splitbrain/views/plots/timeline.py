@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.views.plots.canvas import ink, paper
-from splitbrain.views.plots.single_run_results import RunView, Span
+from splitbrain.views.plots.single_run_results import RunView
 from splitbrain.views.plots.style import (
     BLACK,
     COLOURS,
@@ -19,13 +19,13 @@ from splitbrain.views.plots.style import (
 from splitbrain.views.plots.suspicion_data import counts, suspicion_intervals
 from splitbrain.views.plots.swimlanes import (
     Lane,
-    clip_spans,
     cut_off_intervals,
     draw_bars,
     draw_lanes,
     fault_panel,
     lanes_height,
     shade,
+    subtract_spans,
 )
 
 if TYPE_CHECKING:
@@ -36,21 +36,34 @@ if TYPE_CHECKING:
 
 MAX_NODE_LANES = 30
 UP = "#A6CEE3"
+Overlay = Callable[["Axes", RunView, Sequence[str]], Sequence["Artist"]]
+"""Draws more on the rows of some nodes, and returns the entries for the legend."""
 
 
 def timeline_figure(run: RunView) -> Figure:
     """Plot each node's status (up, down, paused), the faults and each detector's suspicions."""
-    nodes = _select_nodes(run)
+    nodes, note = nodes_panel(run)
     present = dict.fromkeys(key[0] for key in suspicion_intervals(run))
     detectors = sorted(present, key=[*run.thresholds, *present].index)
-    panels: list[Panel] = [(lanes_height(len(nodes)), lambda axes: draw_nodes(axes, run, nodes))]
-    panels += fault_panel(run)
+    panels = [nodes, *fault_panel(run)]
     if detectors:
         panels.append((1.3, lambda axes: _draw_counts(axes, run, detectors, of_dead=False)))
     if detectors and any(map(run.downs, run.nodes)):
         panels.append((1.3, lambda axes: _draw_counts(axes, run, detectors, of_dead=True)))
+    return time_figure(run, panels, note)
+
+
+def nodes_panel(run: RunView, overlay: Overlay | None = None) -> tuple[Panel, str]:
+    """Return the panel of the nodes' status, and a note on the nodes that it leaves out."""
+    nodes = _select_nodes(run)
+
+    def draw(axes: Axes) -> None:
+        draw_nodes(axes, run, nodes, overlay(axes, run, nodes) if overlay else ())
+
     touched = (node for _, node, _ in run.lifecycle)
-    return time_figure(run, panels, hidden_nodes_note(run, nodes, touched, "were up all the time"))
+    note = hidden_nodes_note(run, nodes, touched, "were up all the time")
+    # The legend of an overlay may take several lines, at the expense of the rows.
+    return (lanes_height(max(4, len(nodes) + 1) if overlay else len(nodes)), draw), note
 
 
 def hidden_nodes_note(run: RunView, shown: Sequence[str], notable: Iterable[str], dull: str) -> str:
@@ -77,12 +90,14 @@ def draw_nodes(axes: Axes, run: RunView, nodes: Sequence[str], more: Sequence[Ar
     """
     from matplotlib.patches import Patch
 
-    ups = {node: _subtract_spans(run.span, clip_spans(run.downs(node), run.span)) for node in nodes}
+    ups = {node: subtract_spans(run.span, run.downs(node)) for node in nodes}
     lanes = [Lane(node, ups[node], UP) for node in nodes]
     draw_lanes(axes, lanes, run.span)
     for row, node in enumerate(nodes):
         draw_bars(axes, row, Lane(node, run.downs(node), BLACK), run.span)
-        draw_bars(axes, row, Lane(node, run.pauses(node), COLOURS[1], "////"), run.span)
+        # A paused node may still count as the leader, whose bar would hide the pause.
+        paused = Lane(node, run.pauses(node), COLOURS[1], "////")
+        draw_bars(axes, row, paused, run.span, zorder=1.8)
     cut_off = cut_off_intervals(run)
     outline: Any = {"facecolor": "none", "edgecolor": ink(), "linestyle": "--", "linewidth": 0.9}
     for row, node in enumerate(nodes):
@@ -96,15 +111,6 @@ def draw_nodes(axes: Axes, run: RunView, nodes: Sequence[str], more: Sequence[Ar
     if any(map(cut_off.get, nodes)):
         handles.append(Patch(label="cut off", **outline))
     legend_above(axes, 1.02, 7, handles=handles, borderaxespad=1.2, handlelength=1.6)
-
-
-def _subtract_spans(span: Span, holes: list[Span]) -> list[Span]:
-    parts, at = [], span[0]
-    for start, end in holes:
-        parts.append((at, start))
-        at = end
-    parts.append((at, span[1]))
-    return [part for part in parts if part[0] < part[1]]
 
 
 def _draw_counts(axes: Axes, run: RunView, detectors: list[str], *, of_dead: bool) -> None:

@@ -1,0 +1,158 @@
+"""The facts that only a default plot draws, which are therefore read on demand."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Sequence
+from copy import copy
+from dataclasses import dataclass
+from functools import partial
+from typing import Any, NamedTuple
+
+from splitbrain.protocols.contract import field_of
+from splitbrain.report.run_timeline.facts import format_nodes
+from splitbrain.report.run_timeline.membership import find_configurations
+from splitbrain.report.run_timeline.record import RunRecord
+from splitbrain.report.run_timeline.values import as_data
+from splitbrain.sim.check.convergence import CatchUp, Difference, Disagreement
+from splitbrain.sim.check.observation_kinds import documented_kind
+from splitbrain.sim.check.stream import NodeEvent
+from splitbrain.sim.cluster import OperationRecord
+from splitbrain.sim.trace.replay import StateReplay
+from splitbrain.views.plots.listed_operations import MAX_LISTED, ListedOperation, list_operations
+from splitbrain.views.plots.observation_labels import observation_labels
+
+_MAX_LABELLED = 12  # observations of one kind
+_MAX_VARIANTS = 5
+_MAX_RARE_CALLS = 4
+_RARE_SHARE = 0.05
+
+
+class Mark(NamedTuple):
+    """An observation.
+
+    Attributes:
+        labels: Its wordings, longest first; none if its kind is too frequent to label.
+        variant: Its first field, if that sorts its kind into a few classes, or "".
+    """
+
+    at_us: int
+    node: str
+    kind: str
+    labels: Sequence[str] = ()
+    variant: str = ""
+
+
+class Voters(NamedTuple):
+    """The voters of a configuration in words, from when a node first committed it."""
+
+    from_us: int
+    text: str
+
+
+@dataclass(frozen=True, slots=True)
+class RunDetails:
+    """What shows the point of a run, where latency and leaders do not.
+
+    Attributes:
+        history: All operations, if there are at most `MAX_LISTED`.
+        rare_operations: Of a longer history, the few operations that stand out from the load,
+            such as a membership change or a final read.
+        marks: The observations that no kind of plot is about, such as those that users define.
+        voters: The configurations that are not joint, if there was a membership change.
+        catch_ups: The replicas of a log that were behind, and caught up.
+        compared_field: The field that the replicas must agree on, or "".
+        differences: In how many entries of that field they differ, over time.
+        disagreements: The periods in which they differ.
+    """
+
+    history: Sequence[ListedOperation] = ()
+    rare_operations: Sequence[ListedOperation] = ()
+    marks: Sequence[Mark] = ()
+    voters: Sequence[Voters] = ()
+    catch_ups: Sequence[CatchUp] = ()
+    compared_field: str = ""
+    differences: Sequence[Difference] = ()
+    disagreements: Sequence[Disagreement] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class LazyDetails:
+    """A value for `RunView.details` that reads them on first use."""
+
+    record: RunRecord
+
+    def __call__(self) -> RunDetails:
+        """Return the details, which all plots of the run share."""
+        return self.record.cached(_read_details)
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        """Pickle a function that returns the details, because a record refers to the whole run."""
+        return partial, (copy, self())
+
+
+def _read_details(record: RunRecord) -> RunDetails:
+    is_short = len(record.history) <= MAX_LISTED
+    convergence = record.convergence
+    return RunDetails(
+        history=list_operations(record.history) if is_short else (),
+        rare_operations=() if is_short else list_operations(_find_rare(record.history)),
+        marks=_read_marks(record),
+        voters=_read_voters(record),
+        catch_ups=convergence.catch_ups,
+        compared_field=convergence.field,
+        differences=convergence.differences,
+        disagreements=convergence.disagreements,
+    )
+
+
+def _read_voters(record: RunRecord) -> list[Voters]:
+    changes = [
+        Voters(at_us, format_nodes(field_of(configuration, "voters", ())))
+        for at_us, _, configuration in find_configurations(record)
+        if not field_of(configuration, "voters_outgoing")
+    ]
+    if not changes:
+        return []
+    replay = StateReplay(record.initial_states())
+    for boot in record.events_with(b'"kind":"start"'):
+        if boot["t"] >= changes[0].from_us:
+            break
+        replay.apply(boot)
+        match replay.fields(boot["node"]).get("configuration"):
+            case {"voters": [str(), *_] as voters}:  # a spare server has none
+                return [Voters(boot["t"], format_nodes(voters)), *changes]
+    return changes
+
+
+def _find_rare(history: Sequence[OperationRecord]) -> list[OperationRecord]:
+    counts = Counter(type(one.call).__name__ for one in history)
+    limit = min(_MAX_RARE_CALLS, _RARE_SHARE * len(history))
+    rare = [one for one in history if counts[type(one.call).__name__] <= limit]
+    return rare if len(rare) <= _MAX_RARE_CALLS else []
+
+
+def _read_marks(record: RunRecord) -> list[Mark]:
+    by_kind: dict[str, list[tuple[int, str, Any]]] = {}
+    for at_us, node, seen, _ in record.honest:
+        if type(seen) is not NodeEvent and documented_kind(seen) in ("", "Updated"):
+            data = as_data(seen)
+            # A trace has no class for a value that is not a record.
+            kind = data["$"] if isinstance(data, dict) and "$" in data else "observation"
+            by_kind.setdefault(str(kind), []).append((at_us, node, data))
+    marks = []
+    for kind, alike in by_kind.items():
+        variants = {_first_text(data) for _, _, data in alike}
+        is_split = 1 < len(variants) <= min(_MAX_VARIANTS, len(alike) / 2) and "" not in variants
+        for at_us, node, data in alike:
+            labels = observation_labels(kind, data) if len(alike) <= _MAX_LABELLED else ()
+            marks.append(Mark(at_us, node, kind, labels, _first_text(data) if is_split else ""))
+    return marks
+
+
+def _first_text(data: Any) -> str:
+    """Return the first field of a traced record if it is a string, or else ""."""
+    match [*data.values()] if isinstance(data, dict) and "$" in data else []:
+        case [_, str(first), *_]:
+            return first
+    return ""
