@@ -189,6 +189,13 @@ def test_a_spacetime_diagram_has_all_of_a_short_exchange():
     assert len(choose_plots(view(run)).diagram.arrows) == run.to_json()["messages"]["sent"]
 
 
+@pytest.mark.slow
+def test_the_values_of_an_observation_displace_no_other_label():
+    shown = labels(bundled("two-phase-participant-crash"), "spacetime")
+    assert "Counted, Forced, Decided" in shown
+    assert any(text.startswith("Began") for text in shown)
+
+
 def test_an_observation_has_labels_of_decreasing_length():
     data = {"$": "NewChain", "number": 3, "servers": ["s1", "s2"], "spare": None}
     assert observation_labels("NewChain", data) == (

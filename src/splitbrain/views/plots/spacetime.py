@@ -220,7 +220,8 @@ def _draw_steps(
         axes.plot(x, y, marker, color=ink(), markersize=3.2, markerfacecolor=paper(), zorder=4)
     observing = [one for one in here if one.text or one.labels]
     frequency = Counter(one.text for one in observing)
-    for one in sorted(observing, key=lambda one: (frequency[one.text], one.t)):
+    # A step that can do with a shorter label must not crowd out one that cannot.
+    for one in sorted(observing, key=lambda one: (bool(one.labels), frequency[one.text], one.t)):
         row = rows[one.node]
         longer = one.labels if frequency[one.text] <= _MAX_WITH_VALUES else ()
         for text in filter(None, (*longer, one.text)):
