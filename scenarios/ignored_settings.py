@@ -137,6 +137,8 @@ def _loss_until(scenario: Scenario) -> Iterator[str]:
 def _auto_settings(scenario: Scenario) -> Iterator[str]:
     if scenario.from_auto_nemesis or scenario.has_generated_faults:
         return
+    if "nemesis" in scenario.drawn:  # the settings are there for the seeds that draw `auto`
+        return
     # An assumption that only rules a fault out, such as `loss: false`, promises no test of it.
     if any(value not in (False, "none") for value in scenario.assumptions.values()):
         yield "`assumptions` has no effect on a run without `nemesis: auto`"

@@ -152,3 +152,11 @@ def test_words_of_a_crash_leave_out_the_target_that_it_spared():
     run = sb.run("random-nemesis-liveness")
     words = fault_words(record_run(run))
     assert [words[one.index] for one in run.usage if len(one.targets) == 2] == ["n5 crashes"]
+
+
+def test_time_scale_is_not_called_ignored_if_other_seeds_draw_the_automatic_nemesis():
+    scenario = {**COMMIT, "time_scale": "100ms"}
+    assert "time_scale" in printed(sb.run(scenario))
+    drawn = (sb.run(scenario, seed, draw={"nemesis": [None, "auto"]}) for seed in range(1, 9))
+    run = next(run for run in drawn if not run.scenario.from_auto_nemesis)
+    assert "time_scale" not in printed(run)
