@@ -90,6 +90,14 @@ def test_a_core_protocol_without_properties_means_its_demo(splitbrain: Splitbrai
         assert "1 step reached, 1 state unexpanded" in " ".join(done.stdout.split())
 
 
+def test_the_demo_makes_one_call_unless_more_are_asked_for(splitbrain: Splitbrain) -> None:
+    done = splitbrain("explore", "2pc", "--timeouts", "0")
+    assert done.exit_code == 0 and "HOLDS: AC1 to AC4" in done.stdout
+    assert "not explored: 2 more calls of the workload" in done.stdout
+    more = splitbrain("explore", "2pc", "--calls", "2", "--depth", "1", "--json")
+    assert json.loads(more.stdout)["bounds"]["operations"] == 2
+
+
 def test_a_core_protocol_with_an_invariant_runs_alone(splitbrain: Splitbrain, lock: Path) -> None:
     done = splitbrain("explore", "2pc", "--invariant", "hasty_lock:always_true", "--json")
     assert json.loads(done.stdout)["bounds"]["nodes"] == 3

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
-from functools import partial
 from pathlib import Path
 from typing import Any, Literal
 
@@ -351,16 +350,17 @@ def checker_for(
     A core protocol's name means its demo, as it does for `run`, if the protocol alone has nothing
     to check, or if the overrides need a scenario.
     """
-    build = partial(ModelChecker.of, overrides=overrides, search=search, symmetry=symmetry)
     core = core_protocol(source) if isinstance(source, str) and is_protocol(source) else None
     if core is None:
-        return build(source)
-    if overrides.keys() - _PROTOCOL_OVERRIDES:
-        return build(core.demo)
-    alone = build(source)
-    if has_invariants or alone.model.properties:
+        return ModelChecker.of(source, overrides, search, symmetry=symmetry)
+    of_protocol = {key: value for key, value in overrides.items() if key in _PROTOCOL_OVERRIDES}
+    alone = ModelChecker.of(source, of_protocol, search, symmetry=symmetry)
+    if of_protocol == overrides and (has_invariants or alone.model.properties):
         return alone
-    return build(core.demo)
+    if not alone.model.properties and search.options.get("calls") is None:
+        # With all three transactions of the demo of 2pc, not even the first bound is completed.
+        search = replace(search, options={**search.options, "calls": 1})
+    return ModelChecker.of(core.demo, overrides, search, symmetry=symmetry)
 
 
 def is_protocol(name: str) -> bool:

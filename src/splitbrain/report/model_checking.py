@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from splitbrain._runtime import shell
 from splitbrain._runtime.text import pluralize
+from splitbrain.protocols.values import MS
 from splitbrain.report.explanation import explain
 from splitbrain.report.explanation.brief import wrapped
 from splitbrain.report.run_summary import VERDICT_LABELS
@@ -33,6 +34,9 @@ def brief_exploration(
         explained = next(name for name in found.paths if name in names["violated"])
         yield from _labelled("violated", f"{explanation.check}: {explanation.property}")
         yield from explanation.brief_lines(faults=False)
+        # A run's checks have more rules than the model's, and may fail before the path's last step.
+        if explanation.time_us < len(found.paths[explained].steps) * MS:  # a step takes 1 ms
+            yield from wrapped(f"also violated: {explained}: {_reason(explained, found)}")
     elif verdict.verdict == "ok":
         yield from _labelled("ok", ", ".join(names["ok"]))
     elif not found.results:
@@ -42,14 +46,20 @@ def brief_exploration(
         if name != explained:
             yield from _labelled("violated", f"{name}: {_reason(name, found)}")
             yield from _path(name, found)
-    open_questions = [(name, _reason(name, found)) for name in names["unknown"]]
-    open_questions += [(name, why) for name, why, required in found.omitted if required]
-    for name, why in open_questions:
+    undecided: dict[str, list[str]] = {}  # by their reason, which many of them share
+    for name in names["unknown"]:
+        undecided.setdefault(_reason(name, found), []).append(name)
+    for name, why, required in found.omitted:
+        if required:
+            undecided.setdefault(why, []).append(name)
+    for why, properties in undecided.items():
+        text = f"{', '.join(properties)}: {why}"
         if verdict.verdict == "unknown":
-            yield from _labelled("unknown", f"{name}: {why}")
+            yield from _labelled("unknown", text)
         else:
-            yield from wrapped(f"unknown: {name}: {why}")
-        yield from _path(name, found)
+            yield from wrapped(f"unknown: {text}")
+        for name in properties:
+            yield from _path(name, found)
     if names["ok"] and verdict.verdict != "ok":
         yield from wrapped(f"ok: {', '.join(names['ok'])}")
 
