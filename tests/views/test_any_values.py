@@ -11,7 +11,7 @@ from splitbrain.protocols.canonical import to_json_data
 from splitbrain.sim.trace.query import Filter
 from splitbrain.views.artifacts import write_run
 from splitbrain.views.plots.errors import PlotError
-from splitbrain.views.plots.registry import KINDS, WHOLE_RUN, run_figure
+from splitbrain.views.plots.registry import KINDS, WHOLE_RUN, fitted_figure, run_figure
 from splitbrain.views.plots.single_run_results import view
 from splitbrain.views.plots.stored_plots import choose_plots
 from splitbrain.views.plots.style import plot_style, render_formats
@@ -50,8 +50,9 @@ def test_plots_are_drawn_or_declined_for_any_values(values):
             render_formats(run_figure(run, kind, WHOLE_RUN), [".svg"])
             drawn.add(kind)
     assert drawn >= ({"timeline", "operations", "spacetime"} if values else {"timeline"})
-    stored = choose_plots(view(run)).render([".svg"])
-    assert ("operations.svg" in stored) == bool(values)
+    assert bool(choose_plots(view(run)).render([".svg"])) == bool(values)
+    with plot_style():
+        assert render_formats(fitted_figure(view(run), "operations"), [".svg"])[".svg"]
 
 
 @sb.process

@@ -127,6 +127,10 @@ def test_a_counterexample_is_labelled_alike_from_memory_and_from_a_folder(name, 
     assert labels(tmp_path / "run") == shown
 
 
+def test_a_low_figure_keeps_the_panels_of_its_kind(store):
+    assert "latency, ms" in labels(store, size=(5, 3))
+
+
 def test_the_callers_axes_get_no_more_panels():
     from matplotlib.figure import Figure
 

@@ -7,7 +7,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
-from splitbrain.views.plots.canvas import current_canvas
+from splitbrain.views.plots.canvas import current_canvas, customized, font_scale
 from splitbrain.views.plots.client_operations import operations_figure
 from splitbrain.views.plots.distributions import distributions_figure, latency_figure
 from splitbrain.views.plots.errors import PlotError
@@ -25,6 +25,7 @@ from splitbrain.views.plots.single_run_results import RunView, view
 from splitbrain.views.plots.spacetime import spacetime_figure
 from splitbrain.views.plots.style import FORMATS, plot_style, save
 from splitbrain.views.plots.suspicion import suspicion_figure
+from splitbrain.views.plots.suspicion_data import levels
 from splitbrain.views.plots.sweep_figure import most_telling, sweep_figure
 from splitbrain.views.plots.timeline import timeline_figure
 
@@ -36,6 +37,7 @@ if TYPE_CHECKING:
 
 
 WHOLE_RUN = Choice()
+_MIN_FITTED_HEIGHT = 4.5  # inches
 
 
 class PlotKind(NamedTuple):
@@ -112,14 +114,23 @@ def default_plot_kind(run: RunView, choice: Choice) -> str:
     """
     if choice.pairs or choice.only:
         return "suspicion" if choice.pairs else "spacetime"
-    found = kind_for(seen.kind for seen in run.observations)
-    if found == "roles" and not has_election(run):  # only Byzantine nodes claimed to lead
-        found = None
+    observed = dict.fromkeys(seen.kind for seen in run.observations)
+    found = kind_for(name for name in observed if _has_data(run, _KIND_BY_OBSERVATION.get(name)))
     if found in (None, "gossip") and (run.story.leaderships or run.story.candidacies):
         return "roles"
     if found is None and doubt_intervals(run.within(choice.window) if choice.window else run):
         return "in-doubt"
     return found or ("operations" if run.operations else "timeline")
+
+
+def _has_data(run: RunView, kind: str | None) -> bool:
+    """Return whether the observations that suggest a kind of plot give it something to draw.
+
+    They do not if only Byzantine nodes emitted them, or if a user's class merely shares a name.
+    """
+    if kind == "suspicion":
+        return bool(run.facts.suspicions or levels(run))
+    return bool(run.facts.rumors) if kind == "gossip" else has_election(run)
 
 
 def plot_run(
@@ -159,7 +170,7 @@ def run_figure(run: RunResult | RunView | str | Path, kind: str, choice: Choice)
 
 def fitted_figure(run: RunView, kind: str, choice: Choice = WHOLE_RUN) -> Figure:
     """Draw a plot whose kind the user has not named, with the panels that suit the run."""
-    if current_canvas().ax is not None:  # it has no room for more panels
+    if not _has_room_for_more_panels():
         return run_figure(run, kind, choice)
     run = replace(run, is_fitted=True)
     shown = run if choice.window is None else run.within(choice.window)
@@ -168,6 +179,18 @@ def fitted_figure(run: RunView, kind: str, choice: Choice = WHOLE_RUN) -> Figure
     if kind in _FITTED:
         return _FITTED[kind](without_idle_time(run) if choice.window is None else shown)
     return run_figure(run, kind, choice)
+
+
+def _has_room_for_more_panels() -> bool:
+    """Return False for the caller's axes, and for a low figure whose size the caller has fixed."""
+    canvas = current_canvas()
+    if canvas.fig is not None:
+        height = canvas.fig.bbox.height / canvas.fig.dpi
+    elif size := canvas.size or customized("figure.figsize"):
+        height = size[1]
+    else:
+        return canvas.ax is None
+    return canvas.ax is None and bool(height >= _MIN_FITTED_HEIGHT * font_scale())
 
 
 # -- many runs ----------------------------------------------------------------------------------
