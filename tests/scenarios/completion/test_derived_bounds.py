@@ -13,6 +13,7 @@ from splitbrain.scenarios.loader import ScenarioError
 from tests.scenarios.completion.generated import PROTOCOLS, runs_of
 
 
+@pytest.mark.filterwarnings("ignore::UserWarning")  # some timings are unwise on purpose
 @pytest.mark.parametrize(
     ("first", "last"),
     [
