@@ -8,6 +8,7 @@ import sys
 import pytest
 
 from splitbrain.scenarios.runs.code_digest import code_digest
+from splitbrain.views.plots import view
 from splitbrain.views.viewer.chart_series import SeriesCollector
 
 pytestmark = pytest.mark.moderate
@@ -47,7 +48,9 @@ def stored(splitbrain, folder, without_matplotlib):
     unload()
 
 
-def test_page_has_the_threshold_without_importing_the_class(splitbrain, stored, monkeypatch):
+def test_plot_and_page_have_the_threshold_without_importing_the_class(
+    splitbrain, stored, monkeypatch
+):
     charts, series = [], SeriesCollector.series
 
     def collect(*args, **kwargs):
@@ -58,7 +61,7 @@ def test_page_has_the_threshold_without_importing_the_class(splitbrain, stored, 
     (stored / "view.html").unlink()
     assert splitbrain("view", stored).exit_code == 0
     expected = {"phi": 8, "mine": 3}
-    assert charts[0]["suspicion"]["thresholds"] == expected
+    assert charts[0]["suspicion"]["thresholds"] == view(stored).thresholds == expected
     assert "eager_phi" not in sys.modules
 
 

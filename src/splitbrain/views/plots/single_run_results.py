@@ -39,6 +39,7 @@ from splitbrain.views.plots.listed_operations import (
     counterexample_of_run,
 )
 from splitbrain.views.plots.recorded_events import RecordedEvents
+from splitbrain.views.plots.recorded_thresholds import recorded_thresholds
 from splitbrain.views.plots.run_details import LazyDetails, RunDetails
 from splitbrain.views.plots.shown_facts import ShownFacts, facts_from_observations, shown_facts
 from splitbrain.views.plots.story import Story, read_story
@@ -360,6 +361,10 @@ def _from_trace(
     raw = header.get("scenario") or {}
     last = trace.events[-1]["t"] if trace.events else 0
     detectors = _configured_detectors(header)
+    thresholds = _thresholds([detectors])
+    for start in (event for event in trace.events if event["kind"] == "start"):
+        for name, threshold in recorded_thresholds(start).items():
+            thresholds.setdefault(name, threshold)
     end_us = last if trace.end_us is None else trace.end_us
     lines = [*map(encode_json, (header, *trace.events))]
     states = stored_states or build_initial_states(header)
@@ -383,7 +388,7 @@ def _from_trace(
         details=LazyDetails(record),
         counterexample=counterexample_of_result(result),
         changes=_describe_changes(raw),
-        thresholds=_thresholds([detectors]),
+        thresholds=thresholds,
         accrual_detectors=_accrual_detectors([detectors], len(trace.events)),
         operations=operations,
         recorded=lambda: trace.events,
