@@ -53,7 +53,7 @@ SIMULATED = {
     f"query {SQL}": "1 row",
     "diff passing passing": "IDENTICAL",
     "convert passing --to sqlite": "passing.sqlite",
-    "sweep tiny.yaml --vary link.loss=0%,1% --num-seeds 2 --workers 1": "link.loss=1%",
+    "sweep tiny.yaml --vary link.loss=0%,1% --num-seeds 2 --workers 1": "link.loss",
     "tune ping.txt --for cassandra": "phi_convict_threshold",
     "plot passing": "operations.svg",
     "reproduce commit --quick": "costs of two-phase commit",

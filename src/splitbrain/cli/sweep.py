@@ -178,7 +178,7 @@ def command(
         note(f"csv: {csv_path}")
     if figure is not None:
         note(f"plot: {_draw(result, figure)}")
-    elif planned.vary and not (as_json or interrupted):
+    elif planned.vary and not (as_json or interrupted) and any(row.get("measures") for row in rows):
         _draw_default_plot(result)
     for row in [row for row in rows if row["verdict"] == "error"][:3]:
         values = " ".join(f"{path}={value}" for path, value in row["settings"].items())
