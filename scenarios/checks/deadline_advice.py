@@ -81,8 +81,7 @@ def withdraw_if_bound_is_untested(run: RunResult, spec: CheckSpec, result: Resul
     )
     if not (is_derived and bound_us and result.verdict == "ok"):
         return result
-    start_us = max(stable_from(run), last_call_us(run.scenario))
-    due_us = max(start_us, spec.parameters.get("from_us") or 0) + bound_us
+    due_us = deadline_us(run.scenario, spec, stable_from(run))
     if due_us <= run.end_us:
         return result
     why = (
@@ -90,6 +89,17 @@ def withdraw_if_bound_is_untested(run: RunResult, spec: CheckSpec, result: Resul
         f"expires at {format_duration(due_us)}, after the end of the run"
     )
     return Evidence().undecided(_DERIVED_BOUND, why, due_us=due_us)
+
+
+def deadline_us(scenario: Scenario, spec: CheckSpec, stable_us: int) -> int:
+    """Return when a check's time bound has expired, if the faults are over at ``stable_us``."""
+    # Each rumor has a result of its own, whereas any one operation can miss a deadline.
+    if spec.id == "delivered-to-all":
+        call_us = last_call_us(scenario)
+    else:
+        call_us = min((item.at_us for item in scenario.workload), default=0)
+    bound_us: int = spec.parameters["bound_us"]
+    return max(stable_us, call_us, spec.parameters.get("from_us") or 0) + bound_us
 
 
 def last_call_us(scenario: Scenario) -> int:

@@ -12,7 +12,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from splitbrain.scenarios.checks.deadline_advice import last_call_us, round_up
+from splitbrain.scenarios.checks.deadline_advice import deadline_us, round_up
 from splitbrain.scenarios.completion.activity import (
     CLIENTS,
     activity_for,
@@ -40,7 +40,7 @@ _DRAFT_DURATION = "8760h"  # a year, in which every fault fits
 _DRAFT_BOUND_US = 1
 _REPETITIONS = 5  # of a fault that repeats until the end, in a run of the default duration
 # The other checks with a time bound are inconclusive until it has expired.
-_HOLD_EARLY = ("progress", "delivered-to-all")
+_HOLD_EARLY = ("progress", "delivered-to-all", "atomic-commit")
 
 
 def read_short(written: Raw, source: Path | None) -> Scenario:
@@ -246,11 +246,13 @@ def _with_derived_bounds(entries: Sequence[Any], guarantees: Sequence[Guarantee]
 
 def _derived_checks(written: Any, entries: Sequence[Any]) -> list[int]:
     """Return the indexes of the checks with a derived bound, that could hold before it expires."""
-    return [
-        index
-        for index, entry in enumerate(entries)
-        if split_entry(entry)[0] in _HOLD_EARLY and (written == AUTO or lacks_bound(written[index]))
-    ]
+    indexes = []
+    for index, entry in enumerate(entries):
+        name, options = split_entry(entry)
+        is_derived = "bound" in options and (written == AUTO or lacks_bound(written[index]))
+        if is_derived and name in _HOLD_EARLY:
+            indexes.append(index)
+    return indexes
 
 
 def _without_untested_bounds(
@@ -264,12 +266,12 @@ def _without_untested_bounds(
     if not derived or conditions.nemesis_us:  # `nemesis: auto` runs until the bounds have expired
         return scenario.raw
     checks = list(scenario.raw["checks"])
-    start_us = max(conditions.faults_end_us, last_call_us(scenario))
     for index in derived:
-        spec = scenario.checks[index]
-        due_us = max(start_us, spec.parameters.get("from_us") or 0) + spec.parameters["bound_us"]
+        due_us = deadline_us(scenario, scenario.checks[index], conditions.faults_end_us)
         if conditions.has_open_end or due_us > scenario.duration_us:
             name, options = split_entry(checks[index])
             others = {key: value for key, value in options.items() if key != "bound"}
             checks[index] = {name: others} if others else name
+            if not lacks_bound(checks[index]):  # an optional bound is derived only by `auto`
+                return {**scenario.raw, "checks": AUTO}
     return {**scenario.raw, "checks": checks}

@@ -46,6 +46,8 @@ def with_bound(entry: object, bound_us: int) -> dict[str, Any]:
 def checks_with_bounds(scenario: Scenario) -> list[Any]:
     """Return a scenario's ``checks`` with every bound written, so that no edit can change one."""
     entries = scenario.raw.get("checks", [])
+    if entries == AUTO and scenario.completion is not None:
+        entries = scenario.completion.assumed["checks"]
     if not any(map(lacks_bound, entries)):
         return list(entries)
     return [

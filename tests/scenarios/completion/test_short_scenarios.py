@@ -292,3 +292,34 @@ def test_derived_bound_that_the_run_cannot_test_never_holds(check):
     bound = f"{run.scenario.checks[0].parameters['bound_us']}us"
     assert sb.run({**raw, "checks": [{check: {"bound": bound}}]}, trace=False).passed
     assert sb.run({**raw, "duration": None}, trace=False).passed
+
+
+@pytest.mark.moderate
+def test_bound_of_atomic_commit_does_not_hold_after_a_late_trigger():
+    after = {"receives": "Prepare", "skip": 3}  # the fourth transaction, at 3 s
+    raw = {
+        "protocol": "2pc",
+        "nodes": 2,
+        "duration": "4s",
+        "workload": [{**WRITE, "at": "0s", "every": "1s", "times": 4}],
+        "faults": [{"at": "0s", "after": after, "for": "100ms", "crash": "trigger"}],
+        "checks": "auto",
+    }
+    run = sb.run(raw, trace=False)
+    assert run.verdict.verdict == "unknown" and "could not have failed" in run.verdict.why
+    assert sb.run(dict(run.scenario.raw), trace=False).verdict.why == run.verdict.why
+    assert sb.run(raw, trace=False, duration="6s").passed
+
+
+@pytest.mark.slow
+def test_run_that_is_stored_with_auto_checks_shrinks_with_their_bounds():
+    faults = [{"at": "0s", "after": {"sends": "Prepare"}, "for": "2s", "crash": "n3"}]
+    raw = {
+        "protocol": "2pc",
+        "mistake": "counts-silence-as-yes",
+        "faults": faults,
+        "checks": "auto",
+    }
+    run = sb.run(raw)
+    assert run.scenario.raw["checks"] == "auto"
+    assert sb.shrink(run).raw["checks"] == run.scenario.completion.assumed["checks"][:1]
