@@ -2,18 +2,19 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
+
 from splitbrain.scenarios.checks.checker_inputs import only_spreads_data
 from splitbrain.scenarios.checks.contracts import DETECTOR
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.completion.activity import activity_for, lacks_activity, needed_parameters
 from splitbrain.scenarios.completion.conditions import conditions_of
 from splitbrain.scenarios.completion.guarantees import guarantees_of
+from splitbrain.scenarios.completion.short_scenarios import read_short
 from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.process.core_protocols import GOSSIP_HEARTBEAT, CoreProtocol, core_of
 from splitbrain.scenarios.runs.result import RunResult
-from splitbrain.sim.validation import format_flow
-
-_AUTO_CHECKS = f"checks: {AUTO}"
+from splitbrain.sim.validation import FieldError, format_flow
 
 
 def advice_for(run: RunResult) -> list[str]:
@@ -28,20 +29,32 @@ def advice_for(run: RunResult) -> list[str]:
     if core is None or has_auto_checks or run.verdict.verdict != "unknown":
         return []
     if not scenario.checks:
-        return [_AUTO_CHECKS]
+        return _auto_checks(scenario)
     if all(result.verdict != "unknown" for _, result in run.checks):
         return []
     is_idle = lacks_activity(scenario.raw, core)
     if is_idle and _wants_gossip_detector(scenario):
         return [f"protocol: {GOSSIP_HEARTBEAT.name}"]
     if not _has_suitable_check(scenario, core):
-        return [_AUTO_CHECKS]
+        return _auto_checks(scenario)
     if not is_idle:
         return []
     sections = activity_for(scenario, core, conditions_of(scenario))
     if needed := needed_parameters(scenario.raw, core):
         sections["parameters"] = {**scenario.parameters, **needed}
     return [f"{key}: {format_flow(value)}" for key, value in sections.items()]
+
+
+def _auto_checks(scenario: Scenario) -> list[str]:
+    """Return the line ``checks: auto``, and the reason if it would leave out every guarantee."""
+    lines = [f"checks: {AUTO}"]
+    with suppress(FieldError):  # a scenario that was changed in Python may not load again
+        advised = read_short({**scenario.written, "checks": AUTO}, scenario.source)
+        if advised.completion is not None and not advised.checks:
+            lines.append(
+                f"# That alone checks nothing, because {advised.completion.omitted[0].why}"
+            )
+    return lines
 
 
 def _wants_gossip_detector(scenario: Scenario) -> bool:

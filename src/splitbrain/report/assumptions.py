@@ -23,6 +23,8 @@ def completion_lines(completion: Completion | None, *, is_brief: bool = False) -
     if completion is None:
         return
     yield from _omission_lines(completion.omitted)
+    if completion.assumed.get("checks") == []:
+        yield "  A check that you list yourself, with its `bound` if it has one, is never left out."
     heading = "assumed:"
     if completion.written.get("nemesis") == AUTO:
         heading = "assumed, before `nemesis: auto` fits the duration and the load to each seed:"

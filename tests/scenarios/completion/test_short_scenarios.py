@@ -151,6 +151,12 @@ def test_auto_is_never_implied(protocol):
     assert run.verdict.verdict == "unknown" and advice_for(run) == ["checks: auto"]
 
 
+def test_advice_says_if_auto_would_check_nothing():
+    faults = [{"at": "1s", "partition": "halves"}]
+    line, remark = advice_for(sb.run({"protocol": "gossip", "faults": faults}, trace=False))
+    assert line == "checks: auto" and "never ends" in remark
+
+
 def test_auto_keeps_the_activity_and_the_parameters_that_are_written():
     workload = [{"at": "1s", "node": "n3", "invoke": "Publish", "with": {"rumor": "mine"}}]
     raw = {"protocol": "gossip", "parameters": {"mode": "pull"}, "workload": workload}
