@@ -6,7 +6,8 @@ whether the comparison failed. This module follows the same fields through a tra
 Suppose that n2 is down while the others commit entries 41 to 90. Its restart is a *repair*, as is
 the end of any other fault. The others go on, and have reached entry 92 when n2 first advances. It
 has *caught up* once it has committed entry 92 too. It need not draw level with them, because under
-load a follower is always a few entries behind.
+load a follower is always a few entries behind. But if entry 93 is long overdue by then, as behind a
+slow link, n2 has not caught up, and must reach the others' latest entry again.
 """
 
 from __future__ import annotations
@@ -17,18 +18,18 @@ from collections import defaultdict
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
-from itertools import chain, islice
+from itertools import islice
 from statistics import median_low
 from typing import Any, NamedTuple
 
 import msgspec
 
+from splitbrain.sim.check.differing_entries import DifferingEntries
 from splitbrain.sim.trace.replay import UP_AFTER, StateReplay, copy_value
 
 LAG_FACTOR = 10
 """A replica is behind if it takes this many times as long as usual to commit an entry."""
 _SAMPLES = 400
-_ABSENT = object()
 _REPAIRS = ("heal", "recover", "resume")
 _LOG_FIELDS = ("commit_index", "chosen", "log")
 
@@ -78,6 +79,7 @@ class Disagreement(NamedTuple):
         spans_repair: Whether a fault ended during the period.
         ends_by_stop: Whether it ended only because a replica crashed or left.
         value: The value on which they then agreed, if it is a number, a string or a boolean.
+        is_initial: Whether they differed from the start, and so had never agreed before.
     """
 
     from_us: int
@@ -85,6 +87,7 @@ class Disagreement(NamedTuple):
     spans_repair: bool = False
     ends_by_stop: bool = False
     value: bool | int | float | str | None = None
+    is_initial: bool = False
 
 
 class Difference(NamedTuple):
@@ -144,20 +147,43 @@ class Convergence:
         found = [catch_up for log in logs.values() for catch_up in log.notable_catch_ups()]
         return sorted(found, key=lambda catch_up: catch_up.to_us)
 
-    @cached_property
+    @property
     def disagreements(self) -> list[Disagreement]:
         """The periods in which the live replicas differed in `field`, in order."""
+        periods, _ = self._comparison
+        return periods
+
+    @property
+    def differences(self) -> list[Difference]:
+        """A step curve of the replicas' differences in `field`; empty if they never differ.
+
+        Counting is costly, so the curve leaves out a change that another soon follows.
+        """
+        periods, curve = self._comparison
+        return curve if periods else []
+
+    @cached_property
+    def _comparison(self) -> tuple[list[Disagreement], list[Difference]]:
+        differing = DifferingEntries(self._find_holders() if self._trace.is_sharded else None)
         periods: list[Disagreement] = []
+        curve = [Difference(0, 0)]
         current = None
+        has_agreed = False
         for instant in self._instants():
-            differ = next(self._differing(instant.values), None) is not None
-            if current is None and differ:
-                current = Disagreement(instant.at_us)
+            if instant.deltas:
+                differing.update(instant.values, instant.deltas)
+            if self._interval_of(instant.at_us) != self._interval_of(instant.next_us):
+                entries = differing.count()
+                if entries != curve[-1].entries:
+                    curve.append(Difference(instant.at_us, entries))
+            if current is None and differing:
+                current = Disagreement(instant.at_us, is_initial=not has_agreed)
+            has_agreed |= not differing and len(instant.values) > 1
             if current is None:
                 continue
             if instant.has_repair:
                 current = current._replace(spans_repair=True)
-            if not differ:
+            if not differing:
                 value = next(iter(instant.values.values()), None)
                 scalar = value if isinstance(value, int | float | str) else None
                 periods.append(
@@ -166,26 +192,10 @@ class Convergence:
                     )
                 )
                 current = None
-        return periods if current is None else [*periods, current]
+        return (periods if current is None else [*periods, current]), curve
 
-    @cached_property
-    def differences(self) -> list[Difference]:
-        """A step curve of the replicas' differences in `field`; empty if they never differ.
-
-        Counting is costly, so the curve leaves out a change that another soon follows.
-        """
-        if not self.disagreements:
-            return []
-        curve = [Difference(0, 0)]
-        for instant in self._instants():
-            interval, next_interval = (
-                at_us * _SAMPLES // (self._end_us + 1) for at_us in (instant.at_us, instant.next_us)
-            )
-            if interval != next_interval:
-                entries = sum(1 for _ in self._differing(instant.values))
-                if entries != curve[-1].entries:
-                    curve.append(Difference(instant.at_us, entries))
-        return curve
+    def _interval_of(self, at_us: int) -> int:
+        return at_us * _SAMPLES // (self._end_us + 1)
 
     def _events(self, fields: Sequence[str]) -> Iterator[_Event]:
         """Yield the boots, stops and repairs, and the steps that may change one of some fields."""
@@ -200,15 +210,16 @@ class Convergence:
         if not self.field:
             return
         initial = self._trace.initial_states()
-        replicas = [
+        replicas = {
             node
             for node in self._trace.groups
             if self.field in initial.get(node, {}).get("fields", ())
-        ]
+        }
         # Later deltas may build on undone ones, so those are applied too, but nobody sees them.
         replay = StateReplay(initial)
         undone = self._trace.undone_steps()
         values: dict[str, Any] = {}
+        with_undone: set[str] = set()  # the nodes whose latest change nobody has seen
         instant = None
         for event in self._events([self.field]):
             is_change = self.field in event.delta or event.kind in UP_AFTER
@@ -219,24 +230,30 @@ class Convergence:
                 if instant is not None:
                     instant.next_us = event.t
                     yield instant
-                instant = _Instant(event.t, self._end_us + 1, values)
+                instant = _Instant(event.t, self._end_us + 1, values, deltas=[])
             instant.has_repair |= event.kind in _REPAIRS
             if not is_of_replica or event.node is None:
                 continue
-            if event.id in undone and event.node in values:
-                values[event.node] = copy_value(values[event.node])
-            _apply(replay, event, [self.field])
-            if not replay.is_up(event.node):
+            node, is_undone = event.node, event.id in undone
+            if is_undone and node in values and node not in with_undone:
+                values[node] = copy_value(values[node])
+            delta = _apply(replay, event, [self.field])
+            if not replay.is_up(node):
                 instant.has_stop = True
-                values.pop(event.node, None)
-            elif event.id not in undone:
-                values[event.node] = replay.fields(event.node)[self.field]
+                values.pop(node, None)
+                instant.deltas.append(None)
+            elif is_undone:
+                with_undone.add(node)
+            else:
+                is_patch = node in values and node not in with_undone and event.kind not in UP_AFTER
+                instant.deltas.append(delta[self.field] if is_patch else None)
+                values[node] = replay.fields(node)[self.field]
+                with_undone.discard(node)
         if instant is not None:
             yield instant
 
-    @cached_property
-    def _holders(self) -> dict[str, set[str]]:
-        """The nodes that ever hold each key of a sharded field."""
+    def _find_holders(self) -> dict[str, set[str]]:
+        """Return the nodes that ever hold each key of a sharded field."""
         holders: defaultdict[str, set[str]] = defaultdict(set)
         for event in self._events([self.field]):
             if event.node is not None and self.field in event.delta:
@@ -245,24 +262,18 @@ class Convergence:
                     holders[key].add(event.node)
         return holders
 
-    def _differing(self, values: Mapping[str, Any]) -> Iterator[object]:
-        """Yield the entries in which some replicas' values differ."""
-        if not self._trace.is_sharded:
-            yield from _differing_entries([*values.values()])
-            return
-        for key, holders in self._holders.items():
-            entries = [value.get(key) for node, value in values.items() if node in holders]
-            if not _are_equal([None if _is_deleted(entry) else entry for entry in entries]):
-                yield key
-
 
 @dataclass(slots=True)
 class _Instant:
-    """The values after all events of one time, which last until ``next_us``."""
+    """The values after all events of one time, which last until ``next_us``.
+
+    ``deltas`` are the changes since the previous instant, with None for a boot or a stop.
+    """
 
     at_us: int
     next_us: int
     values: Mapping[str, Any]
+    deltas: list[Any]
     has_repair: bool = False
     has_stop: bool = False
 
@@ -274,6 +285,16 @@ class _Lag:
     position: int
     target: int | None = None
     snapshot_from: str | None = None
+
+
+class _Advance(NamedTuple):
+    """A step that took a replica to ``position``, when no replica had been beyond ``highest``."""
+
+    at_us: int
+    node: str
+    position: int
+    highest: int
+    snapshot_from: str | None
 
 
 class _SharedLog:
@@ -289,47 +310,66 @@ class _SharedLog:
         self._indexes: list[int] = []  # each new highest position
         self._times_us: list[int] = []  # and when it was reached
         self._delays_us: list[int] = []
-        self._lags: dict[str, _Lag] = {}
-        self._catch_ups: list[CatchUp] = []
+        self._snapshot_senders: dict[str, str] = {}  # since each replica's latest advance
+        # A repair is given as the positions of the replicas that were behind.
+        self._events: list[_Advance | dict[str, int]] = []
 
     def note_repair(self) -> None:
-        for node, position in self.positions.items():
-            if self._indexes and position < self._indexes[-1]:
-                self._lags.setdefault(node, _Lag(position)).target = None
+        if self._indexes:
+            highest = self._indexes[-1]
+            self._events.append(
+                {node: own for node, own in self.positions.items() if own < highest}
+            )
 
     def note_step(self, at_us: int, node: str, position: int, snapshot_from: str | None) -> None:
-        lag = self._lags.get(node)
-        if lag is not None and snapshot_from is not None:
-            lag.snapshot_from = snapshot_from
+        if snapshot_from is not None:
+            self._snapshot_senders[node] = snapshot_from
         if position <= self.positions[node]:
             return
         self.positions[node] = position
-        if lag is not None:
-            if lag.target is None:
-                lag.target = self._indexes[-1]
-            if position >= lag.target:
-                from_us = self._first_committed_us(lag.position + 1)
-                missed = lag.target - lag.position
-                self._catch_ups.append(CatchUp(node, from_us, at_us, missed, lag.snapshot_from))
-                del self._lags[node]
+        sender = self._snapshot_senders.pop(node, None)
+        if self._indexes:
+            self._events.append(_Advance(at_us, node, position, self._indexes[-1], sender))
         if self._indexes and position <= self._indexes[-1]:
             self._delays_us.append(at_us - self._first_committed_us(position))
         else:
             self._indexes.append(position)
             self._times_us.append(at_us)
 
-    def notable_catch_ups(self) -> list[CatchUp]:
-        """Return the catch-ups, without those of entries that were merely in flight at a repair."""
+    def notable_catch_ups(self) -> Iterator[CatchUp]:
+        """Yield the catch-ups, without those of entries that were merely in flight at a repair."""
         patience_us = LAG_FACTOR * median_low(self._delays_us or [0])
-        return [one for one in self._catch_ups if one.to_us - one.from_us > patience_us]
+        lags: dict[str, _Lag] = {}
+        for event in self._events:
+            if isinstance(event, dict):
+                for node, position in event.items():
+                    lags.setdefault(node, _Lag(position)).target = None
+                continue
+            at_us, node, position, highest, sender = event
+            if (lag := lags.get(node)) is None:
+                continue
+            lag.snapshot_from = sender or lag.snapshot_from
+            if lag.target is None:
+                lag.target = highest
+            if position < lag.target:
+                continue
+            if position < highest and at_us - self._first_committed_us(position + 1) > patience_us:
+                lag.target = highest
+                continue
+            del lags[node]
+            from_us = self._first_committed_us(lag.position + 1)
+            if at_us - from_us > patience_us:
+                yield CatchUp(node, from_us, at_us, lag.target - lag.position, lag.snapshot_from)
 
     def _first_committed_us(self, index: int) -> int:
         return self._times_us[bisect_left(self._indexes, index)]
 
 
-def _apply(replay: StateReplay, event: _Event, fields: Iterable[str]) -> None:
+def _apply(replay: StateReplay, event: _Event, fields: Iterable[str]) -> dict[str, Any]:
+    """Apply an event's deltas of some fields, and return them."""
     delta = {name: msgspec.json.decode(event.delta[name]) for name in fields if name in event.delta}
     replay.apply({"node": event.node, "kind": event.kind, "delta": delta})
+    return delta
 
 
 def _installs_snapshot(event: _Event, fields: Mapping[str, Any]) -> bool:
@@ -366,38 +406,3 @@ def _indexes_of(log: Any) -> range | None:
         case {"first": int(first), "entries": list(entries)}:
             return range(first, first + len(entries))
     return None
-
-
-def _are_equal(values: Sequence[Any]) -> bool:
-    return all(value == values[0] for value in values[1:])
-
-
-def _is_deleted(entry: Any) -> bool:
-    return isinstance(entry, dict) and entry.get("death") is not None and entry.get("value") is None
-
-
-def _differing_entries(values: Sequence[Any], *, is_nested: bool = False) -> Iterator[object]:
-    """Yield the keys and elements in which traced values differ, looking into records."""
-    if _are_equal(values):
-        return
-    if all(isinstance(value, dict) for value in values):
-        for key in dict.fromkeys(chain(*values)):
-            entries = [value.get(key, _ABSENT) for value in values]
-            if "$" in values[0]:
-                yield from _differing_entries(entries, is_nested=True)
-                continue
-            if not is_nested:  # as in the check, since nodes discard tombstones at different times
-                entries = [_ABSENT if _is_tombstone(entry) else entry for entry in entries]
-            if not _are_equal(entries):
-                yield key
-    elif all(isinstance(value, list) for value in values):
-        elements = [{*map(msgspec.json.encode, value)} for value in values]
-        first, *others = elements
-        unshared = first.union(*others) - first.intersection(*others)
-        yield from sorted(unshared) or [b"order"]
-    else:
-        yield "value"
-
-
-def _is_tombstone(entry: Any) -> bool:
-    return _is_deleted(entry) and "value" in entry

@@ -99,10 +99,14 @@ def catch_ups(events, repairs):
             position = max((index for at, index, _ in own if at < repair), default=0)
             if repair <= done or not any(at < repair and i > position for at, _, i, _ in advances):
                 continue
-            for at, index, _ in (one for one in own if one[0] >= repair):
+            target = None
+            for at, index, top in (one for one in own if one[0] >= repair):
                 latest_repair = max(one for one in repairs if one <= at)
-                target = next(top for when, _, top in own if when >= latest_repair)
-                if index >= target:
+                if target is None or not any(latest_repair <= when < at for when, _, _ in own):
+                    target = next(top for when, _, top in own if when >= latest_repair)
+                if target <= index < top and at - first_committed(index + 1) > 10 * usual:
+                    target = top
+                elif index >= target:
                     done, since = at, first_committed(position + 1)
                     senders = [src for t, who, src in installs if who == node and repair <= t <= at]
                     if at - since > 10 * usual:
