@@ -73,7 +73,7 @@ def _differences(
     old: Mapping[str, Any], new: Mapping[str, Any], ignored: list[str], prefix: str = ""
 ) -> Iterator[tuple[str, Any]]:
     for key in {**new, **old}:
-        path = prefix + key
+        path = f"{prefix}{key}"
         before, after = old.get(key), new.get(key)
         if path in ignored or (before == after and (key in old) == (key in new)):
             continue
@@ -97,4 +97,11 @@ def own_description(scenario: Scenario, seed: int) -> str:
     original = bundled_original(scenario.raw)
     if original is None or seed != original.seeds[0] or scenario.mistake != original.mistake:
         return ""
-    return "" if changed_settings(scenario.raw) else original.text
+    # These need no mention in a heading, but may change the events or what the report shows.
+    raw = scenario.raw
+    has_other_draws = not {*(raw.get("drawn") or ())} <= {*(original.raw.get("draw") or ())}
+    if has_other_draws or any(
+        raw.get(key) != original.raw.get(key) for key in ("release", "metrics")
+    ):
+        return ""
+    return "" if changed_settings(raw) else original.text

@@ -220,6 +220,14 @@ def test_missing_majority_is_counted_among_the_voters_of_an_uncommitted_change()
     assert cause.text.endswith("voters in force (n1, n2) was up and connected: n1 was down")
 
 
+def test_servers_are_not_called_the_voters_after_a_change_that_no_running_server_shows():
+    remove = {"invoke": "ChangeMembership", "with": {"changes": [{"remove": "n1"}]}}
+    workload = [{"at": "300ms", "node": "leader", **remove}]
+    faults = [{"at": "500ms", "crash": "all"}]
+    causes = explain(run_of(TWO_DOWN, protocol="raft", workload=workload, faults=faults)).causes
+    assert causes and not any("voters in force" in cause.text for cause in causes)
+
+
 def test_missing_majority_stays_the_cause_after_another_administrative_operation():
     workload = [{"at": "400ms", "node": "n1", "invoke": "TakeSnapshot"}]
     (cause,) = explain(run_of(TWO_DOWN, protocol="raft", workload=workload)).causes

@@ -100,6 +100,43 @@ def test_state_transfer_is_told_as_a_snapshot():
     assert text.startswith("n4 catches up on") and text.endswith("'s snapshot")
 
 
+def test_replica_behind_a_slow_link_has_not_caught_up_until_the_link_is_repaired():
+    slow = {"at": "1s", "link": {"from": "all", "to": "n2"}, "delay": "1s"}
+    unrelated = {"at": "2500ms", "for": "10ms", "pause": "n5"}
+    settings = {"nodes": 5, "traffic": WRITES, "duration": "6s"}
+    assert not texts(run_of(RAFT, faults=[slow, unrelated], **settings), "convergence")
+    repaired = run_of(RAFT, faults=[{**slow, "until": "4s"}, unrelated], **settings)
+    (entry,) = (entry for entry in repaired.timeline.entries if entry.kind == "convergence")
+    assert entry.nodes == ("n2",) and entry.from_us >= 4_000_000
+
+
+@sb.message
+class Adopt:
+    data: tuple[str, ...]
+
+
+@sb.process
+class Follower:
+    me: sb.NodeId
+    data: tuple[str, ...] = sb.volatile(())
+
+    def on_start(self, ctx):
+        self.data = (self.me,)
+        if self.me == "n1":
+            ctx.send("n2", Adopt(self.data))
+
+    @sb.on(Adopt)
+    def adopt(self, ctx, src, message):
+        self.data = message.data
+
+
+def test_replicas_that_differed_from_the_start_do_not_agree_again():
+    run = sb.run(
+        {"protocol": Follower, "nodes": 2, "link": "5ms", "checks": ["converged"]}, duration="1s"
+    )
+    assert texts(run, "convergence") == ["the live replicas agree, after differing for 5ms"]
+
+
 def test_sharded_replicas_are_said_to_agree_only_if_their_check_holds():
     assert texts(run_of("dynamo-deletes"), "convergence")
     never_repaired = sb.run("dynamo-handoff", **{"parameters.hand_off": None})
@@ -116,8 +153,9 @@ def test_description_is_printed_only_for_a_bundled_scenario_as_it_is():
     assert description in printed(run)
     assert description in " ".join(" ".join(report(run, "folder")).split())
     own = {**run.scenario.raw, "title": "My cart"}
-    for other in (sb.run("crdts", seed=2), sb.run("crdts", nodes=4), sb.run(own)):
-        assert description not in printed(other)
+    assert description not in printed(sb.run(own))
+    for changes in ({"seed": 2}, {"nodes": 4}, {"draw": {"nodes": [6, 7]}}, {"release": "0.5"}):
+        assert description not in printed(sb.run("crdts", **changes)), changes
 
 
 def test_heading_has_the_title_only_with_the_scenarios_own_settings_and_seeded_bug():

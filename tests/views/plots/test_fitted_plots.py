@@ -214,3 +214,40 @@ def test_a_label_is_shortened_between_words():
     assert shorten_label("delayed by 1234ms", 15) == "delayed by…"
     assert shorten_label("delayed by 1234ms", 17) == "delayed by 1234ms"
     assert shorten_label("x" * 20, 5) == "xxxx…"
+
+
+def test_replicas_are_not_said_to_agree_because_the_dissenter_crashed():
+    faults = [{"at": "1s", "partition": {"isolate": "n1"}}, {"at": "5s", "crash": "n1"}]
+    shown = labels(sb.run(STORE, faults=faults))
+    assert any("replicas differ" in text for text in shown)
+    assert not any(text.startswith("agree") for text in shown)
+
+
+def test_read_that_finds_nothing_says_so_even_if_no_read_finds_anything():
+    run = sb.run(STORE, workload=STORE["workload"][:2])
+    assert "Get(color) → nothing" in labels(run)
+
+
+@sb.message
+class Hello:
+    pass
+
+
+@sb.process
+class Greeter:
+    me: sb.NodeId
+    peers: tuple[sb.NodeId, ...]
+
+    def on_start(self, ctx):
+        for peer in self.peers if self.me == "n1" else ():
+            ctx.send(peer, Hello())
+
+    @sb.on(Hello)
+    def ignore(self, ctx, src, hello):
+        pass
+
+
+@pytest.mark.parametrize(("nodes", "kinds"), [(5, ["spacetime"]), (100, [])])
+def test_large_cluster_gets_no_space_time_diagram(nodes, kinds):
+    run = sb.run({"protocol": Greeter, "nodes": nodes, "duration": "1s"})
+    assert choose_plots(view(run)).kinds == kinds

@@ -49,7 +49,10 @@ def explain_missing_majority(run: RunResult, past: Past, call: OperationRecord) 
     tenures = facts_of(run).tenures
     servers = _servers(run, tenures)
     configurations = voters_in_force(run, servers, since_us, until_us)
-    needs_majority = _needs_majority(run, servers, are_voters_known=bool(configurations))
+    changes_members = any(
+        is_administrative(other) and hasattr(other.call, "changes") for other in run.history
+    )
+    needs_majority = _needs_majority(run, servers, configurations, changes_members)
     min_servers = 2 if needs_majority else 3  # a pair is usually a primary and its backup
     if len(servers) < min_servers:
         return None
@@ -57,11 +60,8 @@ def explain_missing_majority(run: RunResult, past: Past, call: OperationRecord) 
     blocking = {record.index for record in run.fault_records if blocks_messages(record, until_us)}
     links = _Links(past, servers, configurations, since_us, blocking)
     leader = _only_leader(tenures, since_us, until_us)
-    changes_members = any(
-        is_administrative(other) and hasattr(other.call, "changes") for other in run.history
-    )
     obstacle = (
-        _find_no_majority(links, changes_members)
+        _find_no_majority(links, changes_members and bool(configurations))
         or _find_deaf_leader(links, leader)
         or _find_waiting_disks(past, links, leader, call)
     )
@@ -106,7 +106,9 @@ def _only_leader(tenures: Sequence[Leadership], since_us: int, until_us: int) ->
     return only.node if only.from_us <= since_us and only.to_us >= until_us else None
 
 
-def _needs_majority(run: RunResult, servers: Sequence[str], *, are_voters_known: bool) -> bool:
+def _needs_majority(
+    run: RunResult, servers: Sequence[str], configurations: Sequence[Voters], changes_members: bool
+) -> bool:
     """Return whether the servers run Raft, whose quorums are majorities, and who votes is known.
 
     No trace shows the size of a quorum, and terms or ballots do not imply it: Flexible Paxos may
@@ -114,7 +116,8 @@ def _needs_majority(run: RunResult, servers: Sequence[str], *, are_voters_known:
     """
     processes = [run.cluster.nodes[node].process for node in servers if node in run.cluster.nodes]
     has_non_voters = len(processes) < len(servers) or any(map(_lists_members, processes))
-    return all(map(_has_raft_fields, processes)) and (are_voters_known or not has_non_voters)
+    are_voters_known = bool(configurations) or not (has_non_voters or changes_members)
+    return all(map(_has_raft_fields, processes)) and are_voters_known
 
 
 def _lists_members(process: object) -> bool:

@@ -51,6 +51,11 @@ def is_administrative(operation: OperationRecord) -> bool:
     return type(operation.call).__name__ in _ADMINISTRATIVE
 
 
+def is_read(name: str) -> bool:
+    """Return whether the calls of a name return a value, so that None means that there is none."""
+    return name.lower() in _READS
+
+
 def operation_facts(
     record: RunRecord,
     fault_times: Sequence[int],
@@ -148,7 +153,7 @@ def _describe_outcome(
         text += f" after {duration(took_us)}"
     if result := format_result(operation.outcome.value):
         text += f": {result}"
-    elif label == "succeeded" and format_call(operation.call)[0].lower() in _READS:
+    elif label == "succeeded" and is_read(format_call(operation.call)[0]):
         text += ": no value"
     return label, text
 

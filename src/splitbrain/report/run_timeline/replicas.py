@@ -46,6 +46,7 @@ def convergence_facts(record: RunRecord) -> Iterator[Fact]:
             _describe_agreements,
             text="" if period.value is None else f" on {format_result(period.value)}",
             key=period.from_us,
+            label="agree" if period.is_initial else "agree again",
             is_minor=period is not periods[-1],
             data=_length_us(period),
         )
@@ -82,4 +83,4 @@ def _describe_catch_ups(facts: Sequence[Fact]) -> str:
 def _describe_agreements(facts: Sequence[Fact]) -> str:
     how = facts[0].text if len(facts) == 1 else f" ({len(facts)} times)"
     lengths = format_range([fact.data for fact in facts])
-    return f"the live replicas agree again{how}, after differing for {lengths}"
+    return f"the live replicas {facts[0].label}{how}, after differing for {lengths}"

@@ -9,7 +9,7 @@ import msgspec
 
 from splitbrain.protocols.client import Outcome
 from splitbrain.report.explanation.model import WitnessOperation
-from splitbrain.report.run_timeline.operations import format_call
+from splitbrain.report.run_timeline.operations import format_call, is_read
 from splitbrain.report.run_timeline.values import format_result
 from splitbrain.sim.cluster import OperationRecord
 
@@ -53,7 +53,7 @@ def list_operations(operations: Sequence[OperationRecord]) -> list[ListedOperati
     listed = []
     for (name, request), one in zip(calls, operations, strict=True):
         outcome = one.outcome.kind if one.outcome else "open"
-        result = _describe_result(one.outcome, expects_value=name in with_results)
+        result = _describe_result(one.outcome, expects_value=name in with_results or is_read(name))
         times = one.invoked_us, one.completed_us
         listed.append(ListedOperation(one.id, one.node, *times, outcome, request, result))
     return listed

@@ -56,7 +56,8 @@ def _label_agreements(axes: Axes, run: RunView) -> None:
     periods = run.details().disagreements
     labels = LabelLayout(run.span, _CHAR_WIDTH * text_magnification(axes))
     for one in reversed(periods):
-        is_notable = one.spans_repair or one is periods[-1]
+        # If the dissenting replicas have merely crashed, nobody has come to agree.
+        is_notable = (one.spans_repair or one is periods[-1]) and not one.ends_by_stop
         if one.to_us is None or not is_notable or not run.begin_us <= one.to_us <= run.end_us:
             continue
         value = "" if one.value is None else f" on {shorten_label(str(one.value), 20)}"

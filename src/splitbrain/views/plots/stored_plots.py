@@ -18,6 +18,9 @@ from splitbrain.views.plots.style import plot_style, render_formats
 if TYPE_CHECKING:
     from matplotlib.figure import Figure
 
+_MAX_DIAGRAM_ROWS = 20
+"""A diagram grows with each row, so that of a large cluster is unreadable and slow to draw."""
+
 
 @dataclass(frozen=True, slots=True)
 class StoredPlots:
@@ -94,6 +97,8 @@ def _find_diagram(run: RunView, default: str) -> Diagram | None:
     try:
         diagram = select_diagram(run)
     except PlotError:  # no message was sent, or too many at once
+        return None
+    if len({node for one in diagram.arrows for node in (one.src, one.dst)}) > _MAX_DIAGRAM_ROWS:
         return None
     # The window is then at the first fault, which may be far from every operation.
     is_arbitrary = (
