@@ -19,13 +19,20 @@ from difflib import get_close_matches
 from typing import Any
 
 from splitbrain._runtime.parameters import key_aliases
+from splitbrain.scenarios.model import AUTO
 from splitbrain.scenarios.process.node_kinds import parse_kinds
 from splitbrain.scenarios.process.parameter_types import written_name
 from splitbrain.scenarios.process.parameters import has_custom_parser, parameter_names
 from splitbrain.scenarios.reading.scenario import KEYS
 from splitbrain.scenarios.reading.schema import NEMESIS_KEYS
 from splitbrain.sim.links.links import LINK_KEYS
-from splitbrain.sim.validation import FieldError, Path, format_field_path, unknown_name_error
+from splitbrain.sim.validation import (
+    FieldError,
+    Path,
+    format_field_path,
+    format_flow,
+    unknown_name_error,
+)
 
 Raw = dict[str, Any]
 
@@ -42,9 +49,23 @@ def with_values(
         container, path = _locate(changed, dotted)
         del container[path[-1]]
     for dotted, value in values.items():
+        if changed.get("checks") == AUTO and dotted.startswith("checks."):
+            raise _auto_checks_error(dotted, value)
         container, path = _locate(changed, dotted)
         container[path[-1]] = deepcopy(value)
     return changed
+
+
+def _auto_checks_error(dotted: str, value: object) -> FieldError:
+    """Build the error for a path such as ``checks.progress.bound`` under ``checks: auto``."""
+    name, _, key = dotted.removeprefix("checks.").partition(".")
+    entry = {"NAME" if name.isdigit() else name: {key: value} if key else value}
+    hint = (
+        f"write --set 'checks={format_flow([entry])}'; this replaces all that auto supplies, so "
+        "also set the other checks, the activity and the parameters that `splitbrain validate` "
+        "shows as assumed"
+    )
+    return FieldError(AUTO, "a list of checks, to change one of them", path=("checks",), hint=hint)
 
 
 def values_at(raw: Mapping[str, Any], paths: Iterable[str]) -> Raw:
