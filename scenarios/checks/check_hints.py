@@ -6,8 +6,10 @@ import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
+from typing import TypeGuard
 
 from splitbrain.scenarios.checks.activity_hints import activity_line, core_of_kinds
+from splitbrain.scenarios.checks.bound_hints import bound_origin, with_bound_key
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.guarantees import MAIN_RULES, name_guarantee
 from splitbrain.scenarios.checks.registry import CHECKS
@@ -17,7 +19,7 @@ from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
 from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.process.plugins import installed_plugins
 from splitbrain.sim.check.consistency_models import MODELS
-from splitbrain.sim.validation import FieldError
+from splitbrain.sim.validation import FieldError, format_flow
 
 # A list names the strongest model of each family, and only mentions the others.
 _STRONGEST_MODELS = {
@@ -32,7 +34,11 @@ _TOPICS = {
     "detected": "completeness",
     "election": "leader",
     "consistency": "linearizable",
+    "availability": "progress",
 }
+# In a commit protocol, a name with one of these words asks whether every node decides.
+_TERMINATION = re.compile("terminat|block|decide|doubt|liveness|stuck")
+_EXAMPLE_BOUND = "3s"
 _STEM_LENGTH = 6  # enough to match "delivery" with "delivered", and "atomicity" with "atomic"
 
 
@@ -50,14 +56,14 @@ class CheckHints:
     raw: Mapping[str, object] = field(default_factory=dict)
     duration_us: int | None = None
 
-    def unknown_check_error(self, name: object, entries: Sequence[object] = ()) -> FieldError:
-        """Build the error for an unknown name among the ``entries`` of ``checks``."""
+    def unknown_check_error(
+        self, name: object, entries: Sequence[object] = (), given: object = None
+    ) -> FieldError:
+        """Build the error for an unknown name, with its ``given`` parameters, among ``entries``."""
         if any(plugin.name == name for plugin in installed_plugins()):
             return CHECKS.unknown(name, self._suitable, CHECKS.what)  # it is in the wrong group
-        meant = self._similar_checks(str(name))
-        hints = []
-        if meant:
-            hints.append(f"did you mean {' or '.join(map(repr, meant))}?")
+        meant = self._suggestion(str(name), with_bound_key(given or {}))
+        hints = [meant] if meant else []
         if self._auto_hint:
             hints.append(f"Or {self._auto_hint}" if meant else self._auto_hint)
         hint = " ".join(hints)
@@ -138,6 +144,28 @@ class CheckHints:
             needs.append("the parameter `k: null`, which keeps a rumor spreading")
         return f"{hint}; with listed checks, add {' and '.join(needs)}" if needs else hint
 
+    def _suggestion(self, name: str, given: object) -> str:
+        """Name the checks that may be meant, with the entries to write if they take parameters."""
+        if "atomic-commit" in self._suitable and _TERMINATION.search(name.lower()):
+            parameters = {**given} if _takes("atomic-commit", given) else {}
+            parameters.setdefault("may_block", "never")
+            entry = _entry_hint("atomic-commit", parameters, needs_bound=True)
+            return (
+                f"did you mean 'atomic-commit'? To demand that every live node decides, {entry}. "
+                "Without `may_block`, a node may stay in doubt where the protocol allows it."
+            )
+        similar = self._similar_checks(name)
+        fitting = [check for check in similar if _takes(check, given)]
+        question = f"did you mean {' or '.join(map(repr, fitting or similar))}?" if similar else ""
+        needs_bound = len(fitting) == 1 and CHECKS[fitting[0]].parameters.get("bound_us", 0) is None
+        if not fitting or not isinstance(given, Mapping) or not (given or needs_bound):
+            return question
+        lines = (_entry_hint(check, given, needs_bound) for check in fitting)
+        hint = f"{question} Then {'; or '.join(lines)}."
+        if needs_bound and "bound" not in given and core_of_kinds(self.kinds):
+            hint += " If you omit the bound, it is derived where possible."
+        return hint
+
     def _similar_checks(self, given: str) -> list[str]:
         """Return the check that a name misspells, or else those with such a rule or topic."""
         from difflib import get_close_matches
@@ -161,6 +189,22 @@ class CheckHints:
         return (with_rule or qualified or related or (own if len(own) == 1 and is_guess else []))[
             :3
         ]
+
+
+def _takes(check: str, given: object) -> TypeGuard[Mapping[str, object]]:
+    """Return whether a bundled check has all the given parameters."""
+    if check not in BUNDLED_CHECKS or not isinstance(given, Mapping):
+        return False
+    return given.keys() <= {name.removesuffix("_us") for name in CHECKS[check].parameters}
+
+
+def _entry_hint(check: str, given: Mapping[str, object], needs_bound: bool) -> str:
+    """Show an entry of ``checks``, and say from when its bound counts."""
+    if needs_bound and "bound" not in given:
+        line = format_flow({check: {"bound": _EXAMPLE_BOUND, **given}})
+        return f"write `{line}` with your own bound, which counts from {bound_origin(check)}"
+    hint = f"write `{format_flow({check: given})}`"
+    return f"{hint}, whose bound counts from {bound_origin(check)}" if "bound" in given else hint
 
 
 def _with_summary(check: str) -> str:

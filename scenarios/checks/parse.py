@@ -49,12 +49,13 @@ def _parse_check(value: object, hints: CheckHints | None, entries: Sequence[obje
         ((name, given),) = value.items()
     prefix = [str(name)] if isinstance(value, Mapping) else []
     if hints is not None and not is_check_name(name):
-        raise hints.unknown_check_error(name, entries).with_path_prefix(*prefix)
+        raise hints.unknown_check_error(name, entries, given).with_path_prefix(*prefix)
     try:
         return _parse_check_parameters(CHECKS.find(name), {} if given is None else given)
     except FieldError as error:
         # Correcting the parameters of such a check would only lead to an inconclusive run.
-        if hints is not None and hints.cannot_apply(name) and not given:
+        is_incomplete = not given or any(one.given is None for one in error.errors)
+        if hints is not None and hints.cannot_apply(name) and is_incomplete:
             raise hints.unsuitable_check_error(str(name)).with_path_prefix(*prefix) from None
         raise error.with_path_prefix(*prefix) from None
 

@@ -150,7 +150,10 @@ def parse_target(value: object, setting: PlanScope) -> Target:
     if isinstance(value, str):
         return _parse_bare_target(value, setting)
     if not isinstance(value, Mapping):
-        raise FieldError(value, _TARGET, hint=numbered_node_hint(value, setting.nodes))
+        hint = numbered_node_hint(value, setting.nodes)
+        if hint and value in range(1, len(setting.nodes) + 1):
+            hint += f" for that node, or {{random: {value}}} for that many nodes"
+        raise FieldError(value, _TARGET, hint=hint)
     if value.keys() == {"role", "random"}:
         return _parse_random_of_role(value, setting)
     if len(value) != 1:
@@ -288,6 +291,8 @@ def parse_partition(value: object, setting: PlanScope) -> Parts:
         hint = f"write {{{value}: n1}}"
     elif isinstance(value, str) and (value in setting.nodes or setting.is_valid_role_name(value)):
         hint = f"write {{isolate: {value}}}"
+        if value not in (*setting.nodes, "leader", "coordinator"):
+            hint += f" for every {value}, or {{isolate: {{role: {value}, random: 1}}}} for one"
     elif isinstance(value, str) and len(setting.split_names(value)) > 1:
         hint = f'put | between the sides, as in "{value} | the others"'
     raise FieldError(value, _PARTITION, hint=hint)

@@ -4,13 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from splitbrain.scenarios.checks.bound_hints import bound_origin, with_bound_key
 from splitbrain.scenarios.checks.registry import CHECKS
-from splitbrain.scenarios.reading.corrections.draft import Draft, accepts
-from splitbrain.sim.units import parse_duration
+from splitbrain.scenarios.reading.corrections.draft import Draft
 from splitbrain.sim.validation import FieldError, format_flow
 
 _NAME_KEYS = ("type", "name", "check", "kind")
-_BOUND_KEYS = ("bound", "within", "timeout", "deadline")
 
 
 def correct_checks(draft: Draft) -> None:
@@ -29,6 +28,12 @@ def correct_checks(draft: Draft) -> None:
         draft.data["checks"] = entries
         allowed = "a list such as [linearizable, {progress: {bound: 2s}}]"
         hint = f"write `checks: {format_flow(entries)}`"
+        for entry in entries:
+            if not isinstance(entry, Mapping) or entry in list(written):
+                continue
+            for name, given in entry.items():
+                if isinstance(given, Mapping) and "bound" in given and bound_origin(name):
+                    hint += f" (the bound of {name} counts from {bound_origin(name)})"
         draft.add(FieldError(written, allowed, path=path, hint=hint), ("checks",))
 
 
@@ -46,11 +51,6 @@ def _respell(entry: object) -> object:
         return entry
     if given is True:
         return name
-    parameters = CHECKS[name].parameters if name in CHECKS else {}
-    if "bound_us" in parameters and isinstance(given, str) and accepts(parse_duration, given):
-        given = {"bound": given}
-    if "bound_us" in parameters and isinstance(given, Mapping):
-        limits = [key for key in given if key in _BOUND_KEYS]
-        if len(limits) == 1:
-            given = {"bound" if key in limits else key: value for key, value in given.items()}
+    if name in CHECKS and "bound_us" in CHECKS[name].parameters:
+        given = with_bound_key(given)
     return {name: given}

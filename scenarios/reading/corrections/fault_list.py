@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import MISSING, fields
 from typing import Any
 
@@ -23,6 +23,9 @@ from splitbrain.sim.validation import FieldError, Path, format_flow
 
 _ALLOWED = "an entry with a time, a fault and its target, such as {at: 5s, for: 2s, crash: n1}"
 _ENDS = ("for", "until", "every", "after")
+_PPM = "the µs that the clock gains per second, so 10000 is 1% fast and -10000 is 1% slow"
+# Outside this range, a rate is as likely to be a share or a number of ppm as a factor.
+_MIN_CLOCK_FACTOR, _MAX_CLOCK_FACTOR = 0.5, 10
 
 
 def correct_faults(draft: Draft) -> None:
@@ -46,6 +49,10 @@ def correct_faults(draft: Draft) -> None:
     for index, entry in enumerate(entries):
         if index in removed or _move_operation(draft, kinds, entry, paths[index]):
             continue
+        if isinstance(entry, Mapping) and {"clock_drift", "rate"} <= entry.keys():
+            hint = _clock_rate_hint(entry)
+            draft.add(FieldError(written[index], _ALLOWED, path=paths[index], hint=hint))
+            continue
         place = ("faults", len(draft.data["faults"]))
         draft.data["faults"].append(entry)
         draft.note_origin(place, paths[index])
@@ -57,9 +64,45 @@ def correct_faults(draft: Draft) -> None:
         hint = f"write `{format_flow(entry)}`"
         if "link" in entry and "delay" in entry and "delay" not in written[index]:
             hint = f"to add to the links' latency, {hint}"
-        if {"from", "to"} <= written[index].keys() and "link" in entry and "both" not in entry:
-            hint += ", which affects both directions unless you add both: false"
+        remarks = [new.remark if new else "", *_remarks_on(entry, kinds)]
+        if any(remarks):
+            hint += f" ({'; '.join(filter(None, remarks))})"
         draft.add(FieldError(written[index], _ALLOWED, path=paths[index], hint=hint), place)
+
+
+def _clock_rate_hint(entry: Mapping[str, Any]) -> str:
+    rate = entry["rate"]
+    is_factor = type(rate) in (int, float) and _MIN_CLOCK_FACTOR <= rate <= _MAX_CLOCK_FACTOR
+    if not is_factor or "ppm" in entry:
+        return f"a clock's rate is set by the fault `clock_drift` with `ppm`: {_PPM}"
+    line = {key: value for key, value in entry.items() if key != "rate"}
+    line["ppm"] = round((rate - 1) * 1_000_000)
+    return f"for a clock {rate} times as fast, write `{format_flow(line)}`; ppm is {_PPM}"
+
+
+def _remarks_on(entry: Mapping[str, Any], kinds: Kinds | None) -> Iterator[str]:
+    """Say where a shown line does more or less than a newcomer would expect."""
+    link = entry.get("link")
+    if isinstance(link, Mapping) and "from" in link and "both" not in entry:
+        yield "this affects both directions unless you add both: false"
+    if "message" in entry and "times" not in entry:
+        yield "this affects only one message unless you add times: all"
+    roles = () if kinds is None else (*kinds.roles, *kinds.named)
+    targets = [value for key, value in entry.items() if key in FAULT_SYNTAX]
+    for name in dict.fromkeys(_names_in(targets)):
+        if name in roles and name not in ("leader", COORDINATOR):
+            yield f"this affects every {name}; for one of them, use {{role: {name}, random: 1}}"
+
+
+def _names_in(target: object) -> Iterator[str]:
+    """Yield the names in a target, except where it picks a given number of nodes."""
+    if isinstance(target, str):
+        yield target
+    elif isinstance(target, list):
+        for item in target:
+            yield from _names_in(item)
+    elif isinstance(target, Mapping) and "random" not in target:
+        yield from _names_in([target.get(key) for key in ("from", "to", "role", "isolate")])
 
 
 def _has_coordinator_but_no_leader(draft: Draft, kinds: Kinds | None) -> bool:

@@ -5,6 +5,7 @@ import re
 import pytest
 
 import splitbrain as sb
+from splitbrain.scenarios.checks.bound_hints import bound_origin
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.suitable import suitable_checks
 from splitbrain.scenarios.loader import ScenarioError, from_value, groups, read_raw
@@ -119,10 +120,43 @@ def test_a_check_of_another_protocol_is_accepted_but_named_beside_an_unknown_one
     assert "agreement" in problem_of("2pc", ["agreement", "validity"]).hint
 
 
-def test_an_incomplete_check_of_another_protocol_is_not_asked_for_its_bound():
-    problem = problem_of("bully", ["delivered-to-all"])
-    assert problem.field == "checks[0]"
-    assert "eventual-leader" in problem.allowed
+@pytest.mark.parametrize("protocol", ["bully", "heartbeat", "phi-accrual", "raft"])
+@pytest.mark.parametrize("entry", ["delivered-to-all", {"delivered-to-all": {"nodes": "all"}}])
+def test_an_incomplete_check_of_another_protocol_is_not_asked_for_its_bound(protocol, entry):
+    problem = problem_of(protocol, [entry])
+    assert "a check of other protocols" in problem.hint
+    assert "a check that suits" in problem.allowed
+
+
+@pytest.mark.parametrize(
+    ("protocol", "guess", "meant"),
+    [
+        ("raft", {"leader-elected": {"within": "1s"}}, "{eventual-leader: {bound: 1s}}"),
+        ("raft", "availability", "{progress: {bound: 3s}}"),
+        ("heartbeat", {"detection-time": {"max": "1s"}}, "{timely-detection: {bound: 1s}}"),
+        ("gossip", {"convergence": "2s"}, "{delivered-to-all: {bound: 2s}}"),
+        ("2pc", "termination", "{atomic-commit: {bound: 3s, may_block: never}}"),
+        ("2pc", {"non-blocking": "1s"}, "{atomic-commit: {bound: 1s, may_block: never}}"),
+    ],
+)
+def test_a_likely_check_is_shown_as_a_valid_entry_with_the_start_of_its_bound(
+    protocol, guess, meant
+):
+    hint = problem_of(protocol, [guess]).hint
+    assert f"write `{meant}`" in hint
+    (check,) = from_value(
+        {"protocol": protocol, "checks": [read_yaml(meant.encode()).value]}
+    ).checks
+    assert f"counts from {bound_origin(check.id)}" in hint
+
+
+def test_no_entry_is_shown_for_parameters_that_the_likely_check_lacks():
+    assert "{timely" not in problem_of("heartbeat", [{"detection-time": {"p99": "1s"}}]).hint
+
+
+def test_every_check_with_a_bound_says_from_when_it_counts():
+    bounded = [name for name, check in BUNDLED_CHECKS.items() if "bound_us" in check.parameters]
+    assert bounded and all(map(bound_origin, bounded))
 
 
 @pytest.mark.slow

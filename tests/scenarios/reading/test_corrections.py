@@ -7,7 +7,14 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from splitbrain.scenarios.loader import ScenarioError, from_bytes, from_value, groups, read_raw
+from splitbrain.scenarios.loader import (
+    ScenarioError,
+    from_bytes,
+    from_value,
+    groups,
+    read_raw,
+    scenario_of,
+)
 from splitbrain.scenarios.reading.corrections import with_corrections
 from splitbrain.scenarios.reading.yaml import read_yaml
 from splitbrain.sim.faults.faults import FAULTS
@@ -49,7 +56,28 @@ def fault_problems(*entries, **more):
         ("{at: 1s, latency: 200ms}", "{at: 1s, link: all, delay: 200ms}"),
         ("{at: 1s, latency: 1s..3s, node: n2}", "{at: 1s, link: n2, delay: 1s, jitter: 2s}"),
         ("{at: 1s, drop: 5%, between: [n1, n3]}", "{at: 1s, link: {from: n1, to: n3}, loss: 5%}"),
-        ("{at: 1s, drop: {from: n1, to: n3}}", "{at: 1s, link: {from: n1, to: n3}, loss: 100%}"),
+        (
+            "{at: 1s, drop: {from: n1, to: n3}}",
+            "{at: 1s, link: {from: n1, to: n3}, loss: 100%, both: false}",
+        ),
+        (
+            "{at: 1s, type: latency, to: n3, value: 1s}",
+            "{at: 1s, link: {from: all, to: n3}, delay: 1s, both: false}",
+        ),
+        (
+            "{at: 1s, drop: {from: n1, to: n3}, bidirectional: true}",
+            "{at: 1s, link: {from: n1, to: n3}, loss: 100%, both: true}",
+        ),
+        (
+            "{at: 1s, link: {from: n1, to: n3}, loss: 5%, one_way: true}",
+            "{at: 1s, link: {from: n1, to: n3}, loss: 5%, both: false}",
+        ),
+        ("{at: 1s, clock_skew: {node: n1, rate: 1.5}}", "{at: 1s, clock_drift: n1, ppm: 500000}"),
+        ("{at: 1s, clock_rate: n1, value: 0.9}", "{at: 1s, clock_drift: n1, ppm: -100000}"),
+        ("{at: 1s, clock_skew: n1, ppm: 200}", "{at: 1s, clock_drift: n1, ppm: 200}"),
+        ("{at: 1s, type: crash, nodes: 2}", "{at: 1s, crash: {random: 2}}"),
+        ("{at: 1s, type: crash, node: n1, recover: 7s}", "{at: 1s, until: 7s, crash: n1}"),
+        ("{at: 9s, crash: n1, recover: 7s}", "{at: 9s, for: 7s, crash: n1}"),
         (
             "{at: 1s, drop: RequestVote}",
             "{at: 1s, message: all, type: RequestVote, does: drop, times: all}",
@@ -73,8 +101,11 @@ def test_a_fault_is_shown_as_we_spell_it(written, meant):
         "{at: 1s, type: crash, node: n1, target: n2}",
         "{at: 1s, loss: 10%, on: n1}",
         "{at: 1s, type: partition, between: [n1, n2]}",
-        "{at: 1s, clock_drift: n1, rate: 2}",
-        "{at: 1s, drop: all, type: RequestVote}",
+        "{at: 1s, clock_drift: n1, rate: 200}",
+        "{at: 1s, clock_skew: n1, rate: 5%}",
+        "{at: 1s, drop: n1, type: RequestVote}",
+        "{at: 1s, drop: {type: RequestVote, to: n2}, probability: 30%}",
+        "{at: 1s, link: all, type: RequestVote, loss: 30%}",
         "{at: 1s, stop: n1}",
         "{at: 1s, heal: true}",
     ],
@@ -330,7 +361,51 @@ def test_a_shown_value_reads_back_unchanged(value):
     assert yaml(format_flow(value)) == value
 
 
-def test_line_for_a_fault_from_one_node_to_another_says_that_it_affects_both_directions():
-    fault = {"type": "drop", "from": "n1", "to": "n2", "time": "1s"}
-    with pytest.raises(ScenarioError, match="both directions unless you add both: false"):
-        from_value({"protocol": "raft", "faults": [fault], "checks": "auto"})
+@pytest.mark.parametrize(
+    "written",
+    [
+        "{at: 1s, drop: {type: RequestVote, to: n2}}",
+        "{at: 1s, drop: RequestVote, to: n2}",
+        "{at: 1s, action: drop, message_type: RequestVote, to: n2}",
+        "{at: 1s, link: {type: RequestVote, to: n2}, loss: 100%}",
+        "{at: 1s, link: {to: n2}, type: RequestVote, loss: 100%}",
+        "{at: 1s, message: {to: n2, type: RequestVote}, loss: 100%}",
+    ],
+)
+def test_a_drop_by_type_is_shown_as_a_message_fault_for_all_such_messages(written):
+    (problem,) = fault_problems(written)
+    meant = "{at: 1s, message: {from: all, to: n2}, type: RequestVote, does: drop, times: all}"
+    assert shown(problem) == meant
+
+
+@pytest.mark.parametrize(
+    ("written", "reading"),
+    [
+        ("{at: 1s, isolate: follower}", "{role: follower, random: 1}"),
+        ("{at: 1s, kill: [n1, follower]}", "{role: follower, random: 1}"),
+        ("{at: 1s, partition: follower}", "{role: follower, random: 1}"),
+        ("{at: 1s, crash: 2}", "{random: 2}"),
+        ("{time: 1s, link: {from: n1, to: n2}, loss: 5%}", "both: false"),
+        ("{time: 1s, message: all, does: drop}", "times: all"),
+        ("{at: 1s, crash: n1, recover: 7s}", "`for`"),
+        ("{at: 1s, clock_rate: n1, rate: 200}", "`clock_drift` with `ppm`"),
+    ],
+)
+def test_a_hint_names_the_other_reading(written, reading):
+    (problem,) = fault_problems(written)
+    assert reading in problem.hint
+
+
+@pytest.mark.parametrize("target", ["leader", "n2", "{role: follower, random: 1}"])
+def test_a_line_for_one_node_has_no_remark(target):
+    (problem,) = fault_problems(f"{{at: 1s, kill: {target}}}", checks="auto")
+    assert problem.hint == f"write `{{at: 1s, crash: {target}}}`"
+
+
+def test_an_override_below_auto_checks_shows_the_list_to_set():
+    raw = {"protocol": "heartbeat", "checks": "auto"}
+    with pytest.raises(ScenarioError) as raised:
+        scenario_of(raw, {"checks.eventually-perfect.bound": "1s"})
+    value = re.search("--set 'checks=(.*?)'", raised.value.problems[0].hint)[1]
+    (check,) = scenario_of(raw, {"checks": yaml(value)}).checks
+    assert (check.id, check.parameters["bound_us"]) == ("eventually-perfect", 1_000_000)
