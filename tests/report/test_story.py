@@ -88,6 +88,28 @@ def test_membership_change_is_told_like_a_fault_and_its_unknown_outcome_is_no_re
     assert "outcome unknown" in printed(run) and "rejected" not in printed(run)
 
 
+def test_outage_without_end_says_when_the_clients_have_stopped_asking():
+    run = sb.run("robustirc-2022-04-19")
+    (text,) = texts(run, "outage")
+    seconds = (run.end_us - max(operation.completed_us for operation in run.history)) / 1e6
+    assert text.endswith(f"until the end, but none is pending in the last {seconds:.2f}s")
+
+
+def test_loss_is_not_repeated_below_the_fault_that_says_as_much():
+    run = sb.run("two-generals")
+    assert texts(run, "fault", "loss") == ["the next message from n1 to n2 is lost"]
+
+
+def test_late_read_is_not_blamed_on_the_write_whose_value_it_returns():
+    calls = [{"at": "700ms", "put": ["x", "old"]}, {"at": "1s", "get": "x"}]
+    traffic = {"clients": 1, "calls": [{**call, "client": "c1"} for call in calls]}
+    faults = [{"at": "900ms", "for": "1s", "crash": "all"}]
+    checks = [{"progress": {"bound": "200ms", "from": "1s"}}]
+    run = run_of(RAFT, traffic=traffic, faults=faults, checks=checks, duration="4s")
+    assert run.history[1].outcome.value == "old"
+    assert "did not complete" in printed(run) and "wrote the value" not in printed(run)
+
+
 def test_few_lost_messages_are_named():
     losses = texts(run_of("three-phase-split"), "loss")
     assert losses == ["PreCommit from n1 to n3, n4 is lost, but it reaches n2"]

@@ -77,6 +77,7 @@ def requests(run, name, names):
 
 
 IDLE = "(, but mostly none is pending)?"
+UNASKED = "(?:, but none is pending in the last SPAN)?"
 
 
 def mostly_idle(run, periods):
@@ -97,8 +98,10 @@ def assert_lengths(lasting, periods):
         assert any(end == inf for _, end in periods)
 
 
-@sentence(r"no (\w+)(?: at NODES)? succeedsLASTING(?: \((\d+) times\))?" + IDLE)
-def outage(run, line, name, names, lasting, times, idle):
+@sentence(r"no (\w+)(?: at NODES)? succeedsLASTING(?: \((\d+) times\))?" + IDLE + UNASKED)
+def outage(run, line, name, names, lasting, times, idle, unasked):
+    if unasked:
+        assert is_span(unasked, [run.now - max(one["end"] for one in run.replies())])
     periods = silences(line, requests(run, name, names))
     assert_lengths(lasting, mostly_idle(run, periods) if idle else periods)
     assert int(times or 1) <= len({start for start, _ in periods})

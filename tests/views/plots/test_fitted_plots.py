@@ -14,6 +14,7 @@ from splitbrain.views.plots.observation_labels import observation_labels
 from splitbrain.views.plots.single_run_results import view
 from splitbrain.views.plots.stored_plots import choose_plots
 from splitbrain.views.plots.style import plot_style, shorten_label
+from tests.report.timelines import COMMIT, run_of
 
 pytestmark = pytest.mark.moderate
 
@@ -251,3 +252,21 @@ class Greeter:
 def test_large_cluster_gets_no_space_time_diagram(nodes, kinds):
     run = sb.run({"protocol": Greeter, "nodes": nodes, "duration": "1s"})
     assert choose_plots(view(run)).kinds == kinds
+
+
+def test_commit_stands_at_the_end_of_its_fsync_as_in_the_timeline():
+    hang = {"at": "1030ms", "until": "4s", "disk": "n1", "fault": "slow", "delay": "1h"}
+    axes = sb.figure(run_of(COMMIT, faults=[hang])).axes[0]
+    (commits,) = (line for line in axes.lines if line.get_label() == "commit")
+    assert min(commits.get_xdata()) == 4
+
+
+def test_many_commits_and_aborts_do_not_hide_each_other():
+    axes = sb.figure(sb.run("two-phase-isolation", checks=[])).axes[0]
+    rows = {line.get_label(): {*line.get_ydata()} for line in axes.lines}
+    assert rows["commit"] and rows["abort"] and rows["commit"].isdisjoint(rows["abort"])
+
+
+def test_message_that_a_fault_is_aimed_at_is_labelled_as_lost():
+    shown = labels(bundled("two-generals"), "spacetime")
+    assert "lost" in shown and "message" not in shown

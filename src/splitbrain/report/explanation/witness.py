@@ -179,7 +179,10 @@ def _describe(
     monitor: Any = None,
     names: TransactionNames | None = None,
 ) -> Witness:
-    counterexample = add_sources(violation.counterexample, history)
+    counterexample = violation.counterexample
+    # What a late operation returned has no part in its lateness.
+    if violation.obligation is None or not violation.obligation.liveness:
+        counterexample = add_sources(counterexample, history)
     operations = witness_operations(counterexample, events)
     offending = next((op for op in operations if op.offending), None)
     if counterexample.summary:

@@ -6,8 +6,8 @@ commit. Its own line gives only the link.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING
+from collections.abc import Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime.text import pluralize
 from splitbrain.report.run_timeline.facts import (
@@ -48,6 +48,7 @@ def loss_facts(record: RunRecord) -> Iterator[Fact]:
         (event for event in effects if event["kind"] == "message"),
         lambda event: (event["cause"], value_type_name(event.get("value"))),
     )
+    began_us = {fault.index: fault.began_us for fault in record.faults}
     for send, lost in by_send.items():
         _, name = send
         receivers = tuple(dict.fromkeys(drop["node"] for drop in lost))
@@ -55,7 +56,15 @@ def loss_facts(record: RunRecord) -> Iterator[Fact]:
         reached = [event["node"] for event in arrivals.get(send, ())]
         if reached and {*reached}.isdisjoint(receivers):
             text += f", but it reaches {format_nodes(reached)}"
+        elif all(_is_told_by_fault(drop, began_us) for drop in lost):
+            continue
         yield Fact(lost[0]["t"], "loss", _describe_losses, receivers, text, key=send, is_minor=True)
+
+
+def _is_told_by_fault(drop: Mapping[str, Any], began_us: Mapping[int, int]) -> bool:
+    """Return whether the line of a fault that is aimed at messages stands at a drop's own time."""
+    kind, fault = decode_drop_reason(drop["reason"])
+    return kind == "message" and fault is not None and began_us[fault] == drop["t"]
 
 
 def _describe_losses(facts: Sequence[Fact]) -> str:

@@ -44,11 +44,16 @@ _MIN_LASTING_FAILURES = 3
 
 
 class _Extent(NamedTuple):
-    """When an outage began. ``failures`` is a count only if the client idled between failures."""
+    """When an outage began. ``failures`` is a count only if the client idled between failures.
+
+    If an outage never ends, ``unasked_us`` is the time at the end of the run in which no request
+    was pending, unless that is short.
+    """
 
     from_us: int
     failures: int | None = None
     is_mostly_idle: bool = False
+    unasked_us: int = 0
 
 
 class _Success(NamedTuple):
@@ -205,13 +210,18 @@ class _Outages:
         max_named = min(_MAX_NAMED_CLIENTS, len(all_clients) - 1)
         last_ok_us = max(success_times, default=-1)
         idle_us = dict(zip(self._whole.windows, self._whole.idle_us, strict=True))
+        ends_us = (operation.end_us(self._end_us) for operation in self._operations)
+        unasked_us = self._end_us - max(ends_us, default=self._end_us)
         for gap, clients in zip(gaps, self._waiting_clients(gaps), strict=True):
             named = tuple(clients) if len(clients) <= max_named else ()
             fact = Fact(gap.from_us, "outage", _describe_total, named, "request", is_period=True)
             fact.until_us = gap.to_us if gap.to_us <= last_ok_us else None
             fact.key = fact.until_us is None  # one that never ends deserves its own line
             is_idle = 2 * idle_us[gap] > gap.length_us
-            yield self._after_fault(fact, gap, _Extent(gap.from_us, is_mostly_idle=is_idle))
+            extent = _Extent(gap.from_us, is_mostly_idle=is_idle)
+            if fact.until_us is None and 3 * unasked_us > self._end_us - gap.from_us:
+                extent = extent._replace(unasked_us=unasked_us)
+            yield self._after_fault(fact, gap, extent)
 
     def _total_gaps(self, success_times: Sequence[int]) -> list[Gap]:
         """Return the windows in which an unclaimed outage begins, without the wait for start-up."""
@@ -262,6 +272,13 @@ def _idle(facts: Sequence[Fact]) -> str:
     return ", but mostly none is pending" if are_idle else ""
 
 
+def _unasked(fact: Fact) -> str:
+    """Say why the metric's outage is shorter: the clients have stopped asking."""
+    if fact.is_ongoing or not fact.data.unasked_us:
+        return ""
+    return f", but none is pending in the last {duration(fact.data.unasked_us)}"
+
+
 def _clauses(facts: Sequence[Fact]) -> str:
     clauses = []
     by_subject = group_by(facts, lambda fact: (fact.text, frozenset(fact.nodes)))
@@ -269,12 +286,13 @@ def _clauses(facts: Sequence[Fact]) -> str:
         where = f" at {format_nodes(nodes)}" if nodes else ""
         counted = [fact for fact in same if fact.until_us is not None and fact.data.failures]
         for fact in counted:
-            from_us, failures, _ = fact.data
+            from_us, failures, *_ = fact.data
             within = duration((fact.until_us or 0) - from_us)
             clauses.append(f"{failures:,} requests in a row{where} do not succeed, within {within}")
         if periods := [fact for fact in same if fact not in counted]:
             times = f" ({len(periods)} times)" if len(periods) > 1 else ""
-            clauses.append(f"no {name}{where} succeeds{_lengths(periods)}{times}{_idle(periods)}")
+            idle = _idle(periods) or _unasked(periods[-1])
+            clauses.append(f"no {name}{where} succeeds{_lengths(periods)}{times}{idle}")
     return "; ".join(clauses)
 
 

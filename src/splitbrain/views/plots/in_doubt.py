@@ -37,6 +37,8 @@ if TYPE_CHECKING:
 DOUBT_COLOUR = COLOURS[1]
 _DECISIONS = {"commit": ("o", COLOURS[2]), "abort": ("X", VIOLATION_COLOUR)}
 _CHAR_WIDTH = 0.0095  # width of a character, as a fraction of the axis
+_MAX_MARKED = 40
+"""With more transactions, markers would hide each other, so a default plot draws ticks."""
 
 
 class TransactionOutcome(NamedTuple):
@@ -56,12 +58,20 @@ def _transactions(run: RunView) -> list[NamedTransaction]:
     return [one for one in run.facts.transactions if one.transaction.began_us <= run.end_us]
 
 
-def _first_steps(transaction: Transaction, end_us: int) -> list[TransactionStep]:
-    """Return a transaction's steps up to ``end_us``, without those that a node only repeats."""
+def _first_steps(transaction: Transaction, run: RunView) -> list[TransactionStep]:
+    """Return a transaction's steps up to the window's end, without those that a node only repeats.
+
+    In a default plot, as in the timeline, a commit stands at the end of the fsync of its record.
+    """
+    end_us = run.end_us
+    commit_points = run.details().commit_points if run.is_fitted else {}
     first: dict[tuple[str, str], TransactionStep] = {}
     for step in transaction.steps:
         if step.at_us <= end_us:
-            first.setdefault((step.node, step.act), step)
+            durable_us = commit_points.get(step.event, step.at_us)
+            is_moved = step.act == "commit" and durable_us <= end_us
+            shown = step._replace(at_us=durable_us) if is_moved else step
+            first.setdefault((step.node, step.act), shown)
     return list(first.values())
 
 
@@ -71,7 +81,7 @@ def transaction_outcomes(run: RunView) -> list[TransactionOutcome]:
     for name, one, _ in _transactions(run):
         status = one.status_at(run.end_us)
         first_us: dict[str, int] = {}
-        for step in _first_steps(one, run.end_us):
+        for step in _first_steps(one, run):
             first_us.setdefault(step.act, step.at_us)
         if status == "aborted":  # as in the timeline, an abort dates from the no vote
             at_us = min(first_us["abort"], first_us.get("no", run.end_us))
@@ -111,14 +121,18 @@ def in_doubt_figure(run: RunView) -> Figure:
         nodes = sorted(nodes, key=lambda node: not (doubts.get(node) or run.downs(node)))
         nodes = sorted(nodes, key=lambda node: node not in coordinators)[:MAX_NODE_LANES]
 
+    in_window = sum(one.outcome_us >= run.begin_us for one in transactions)
+    is_crowded = run.is_fitted and in_window > _MAX_MARKED
+
     def draw(axes: Axes) -> None:
-        marks = _draw_decisions(axes, run, nodes)
+        marks = _draw_decisions(axes, run, nodes, as_ticks=is_crowded)
         draw_nodes(axes, run, nodes, [Patch(facecolor=DOUBT_COLOUR, label="in doubt"), *marks])
         axes.set_yticklabels(
             [f"{node} (coordinator)" if node in coordinators else node for node in nodes]
         )
-        axes.set_ylim(top=-1)  # room for the first row's labels
-        _label_transactions(axes, run, nodes, transactions)
+        if not is_crowded:
+            axes.set_ylim(top=-1)  # room for the first row's labels
+            _label_transactions(axes, run, nodes, transactions)
         for row, node in enumerate(nodes):
             draw_bars(axes, row, Lane(node, doubts.get(node, ()), DOUBT_COLOUR), run.span, 0.34)
 
@@ -132,20 +146,30 @@ def in_doubt_figure(run: RunView) -> Figure:
     return time_figure(run, panels, " · ".join(notes))
 
 
-def _draw_decisions(axes: Axes, run: RunView, nodes: Sequence[str]) -> list[Artist]:
+def _draw_decisions(
+    axes: Axes, run: RunView, nodes: Sequence[str], *, as_ticks: bool
+) -> list[Artist]:
     """Mark each node's decisions and no votes, and return the legend entries."""
-    steps = [s for one in _transactions(run) for s in _first_steps(one.transaction, run.end_us)]
+    steps = [s for one in _transactions(run) for s in _first_steps(one.transaction, run)]
     steps.sort(key=lambda step: step.at_us)
     by_act = {act: [step for step in steps if step.act == act] for act in ("no", *_DECISIONS)}
     by_act["abort"] += by_act["no"]  # such a node has aborted, whether or not it emits Decided
 
-    def mark(events: Iterable[TransactionStep], marker: str, **look: Any) -> list[Artist]:
+    def mark(
+        events: Iterable[TransactionStep], marker: str, shift: float = 0, **look: Any
+    ) -> list[Artist]:
         shown = [(t, node) for t, node, *_ in events if t >= run.begin_us and node in nodes]
         if not shown:
             return []
-        x, y = [seconds(t) for t, _ in shown], [nodes.index(node) for _, node in shown]
+        x, y = [seconds(t) for t, _ in shown], [nodes.index(node) + shift for _, node in shown]
         return [*axes.plot(x, y, marker, zorder=3, **look)]
 
+    if as_ticks:  # commits above the bars of doubt, and aborts below
+        tick = {"ms": 5 * font_scale(), "mew": 1}
+        return [
+            *mark(by_act["commit"], "|", -0.27, color=COLOURS[2], label="commit", **tick),
+            *mark(by_act["abort"], "|", 0.27, color=VIOLATION_COLOUR, label="abort", **tick),
+        ]
     diamond = {"mec": VIOLATION_COLOUR, "mew": 1.2, "ms": 9 * font_scale()}
     lines = mark(by_act["no"], "D", color=paper(), label="votes no", **diamond)
     look = {"mec": "white", "mew": 0.5, "ms": 7 * font_scale()}

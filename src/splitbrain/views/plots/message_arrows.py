@@ -70,6 +70,8 @@ def _message_arrow(event: Event, events: Sequence[Event]) -> MessageArrow:
         sent, by = events[cause]["t"], events[cause]["node"]
         src = by if by == src + SUFFIX else src  # a twin sends under the name of its node
     lost = decode_drop_reason(event.get("reason", "lost")).kind if event["kind"] == "drop" else ""
+    if lost == "message":  # the fault of that name, which says nothing beside a message
+        lost = "lost"
     kind = value_type_name(event["value"]) or ""
     return MessageArrow(kind, src, sent, event["node"], event["t"], lost)
 

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from copy import copy
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import partial
 from typing import Any, NamedTuple
 
@@ -64,6 +64,7 @@ class RunDetails:
         compared_field: The field that the replicas must agree on, or "".
         differences: In how many entries of that field they differ, over time.
         disagreements: The periods in which they differ.
+        commit_points: When each commit that waited for an fsync became durable, by its step.
     """
 
     history: Sequence[ListedOperation] = ()
@@ -74,6 +75,7 @@ class RunDetails:
     compared_field: str = ""
     differences: Sequence[Difference] = ()
     disagreements: Sequence[Disagreement] = ()
+    commit_points: Mapping[int, int] = field(default_factory=dict)
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,6 +105,7 @@ def _read_details(record: RunRecord) -> RunDetails:
         compared_field=convergence.field,
         differences=convergence.differences,
         disagreements=convergence.disagreements,
+        commit_points=dict(record.untraced.commit_points),
     )
 
 

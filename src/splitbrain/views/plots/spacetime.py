@@ -122,7 +122,7 @@ def _default_window(run: RunView, found: Sequence[MessageArrow]) -> Span:
     first_us = min(one.sent_us for one in found)
     last_us = max(found[-1].end_us, max((one.t for one in run.observations), default=0))
     if len(found) <= DEFAULT_MESSAGES and last_us - first_us <= 4 * length:
-        margin = (last_us - first_us) // 12 + 1
+        margin = max(1, (last_us - first_us) // 12)
         return first_us - margin, last_us + margin
     # A violation at the very end of the run is a missed deadline, whose cause lies further back.
     if run.violated_us is not None and run.begin_us < run.violated_us < run.facts.end_us:
