@@ -236,7 +236,7 @@ def _with_derived_bounds(entries: Sequence[Any], guarantees: Sequence[Guarantee]
             checks.append(with_bound(entry, max(guarantee.bound_us for guarantee in known)))
             continue
         allowed = f'a duration, such as {name}: {{bound: "10s"}}'
-        hint = f"add this key, or write `checks: auto`; it cannot be derived: {reasons[0]}"
+        hint = f"add this key; it cannot be derived: {reasons[0]}"
         path = (index, name) if isinstance(entry, Mapping) else (index,)
         errors.append(FieldError(None, allowed, path=("checks", *path, "bound"), hint=hint))
     if errors:
