@@ -82,6 +82,21 @@ def test_verdict_is_printed_before_the_first_rerun(splitbrain, failing, monkeypa
     assert printed[0] == printed[2] == "start" and "VIOLATED" in printed[1]
 
 
+@pytest.mark.parametrize("failing", ["protocol"], indirect=True)
+def test_reader_that_leaves_after_the_verdict_does_not_change_the_exit_code(
+    splitbrain, failing, monkeypatch
+):
+    printed = []
+
+    def read_until_the_verdict(text):
+        if any("VIOLATED" in earlier for earlier in printed):
+            raise BrokenPipeError
+        printed.append(text)
+
+    monkeypatch.setattr("splitbrain.cli.common.print_text", read_until_the_verdict)
+    assert splitbrain("run", failing).exit_code == 1
+
+
 def test_json_is_one_document_after_ctrl_c(splitbrain, failing, interrupt_reruns):
     result = splitbrain("run", failing, "--json")
     assert result.exit_code == 130
@@ -101,6 +116,30 @@ def test_ctrl_c_keeps_a_run_that_raised(splitbrain, failing, interrupt_reruns):
     assert result.exit_code == 130
     assert "KeyError" in result.stderr
     assert interrupt_reruns[0]["explanation"]["kind"] == "error: KeyError"
+
+
+@pytest.mark.parametrize("failing", ["program"], indirect=True)
+def test_ctrl_c_in_the_last_rerun_keeps_a_run_that_raised(splitbrain, failing, monkeypatch):
+    changes = ("--set", "protocol=idle_program:raising", "--set", "nodes=2", "--no-trace")
+    fault = ("--set", "faults=[{at: 100ms, crash: n2}]")
+    clusters, run_until = [], Cluster.run_until
+    interrupted = None
+
+    def interrupt(cluster, *args, **options):
+        if cluster not in clusters:
+            clusters.append(cluster)
+        if len(clusters) == interrupted:
+            raise KeyboardInterrupt
+        return run_until(cluster, *args, **options)
+
+    monkeypatch.setattr(Cluster, "run_until", interrupt)
+    splitbrain("run", failing, *changes, *fault)
+    interrupted = 2 * len(clusters)
+    result = splitbrain("run", failing, *changes, *fault, "--out", "kept")
+
+    assert result.exit_code == 130
+    assert "The whole run is in kept" in result.stderr
+    assert sb.explain("kept").kind == "error: KeyError"
 
 
 @pytest.mark.parametrize("failing", ["program"], indirect=True)

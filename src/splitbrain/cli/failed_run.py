@@ -11,6 +11,7 @@ from typing import Any
 
 from splitbrain._api.single_run import confirm, save_run
 from splitbrain.cli.common import note, print_json, print_report
+from splitbrain.cli.error_handling import close_quietly
 from splitbrain.report import run_brief, run_summary
 from splitbrain.report.explanation import explain, without_reruns
 from splitbrain.scenarios.runs.result import RunResult
@@ -42,17 +43,22 @@ class FailedRun:
             print_report(report.up_to_verdict(self._run))
 
     def print_explanation(self, *, verbose: bool) -> None:
-        """Print the rest of the report."""
-        if verbose:
-            print_report(run_summary.after_verdict(self._run, self._folder))
-        else:
-            print_report(run_brief.after_verdict(self._run))
+        """Print the rest of the report, unless a reader such as ``grep -q`` has seen enough."""
+        try:
+            if verbose:
+                print_report(run_summary.after_verdict(self._run, self._folder))
+            else:
+                print_report(run_brief.after_verdict(self._run))
+        except BrokenPipeError:
+            close_quietly()
 
     def rerun(self, *, explains: bool = True) -> None:
         """Confirm a program's failure, and with ``explains`` make the other reruns too."""
         try:
             confirm(self._run)
             explain(self._run, rerun=explains)
+            if self._run.error is not None:  # the exception's own explanation has reruns too
+                explain(self._run, try_faults=False)
         except KeyboardInterrupt:
             # The original has the position and the result of a rerun, which are not this run's.
             raise KeyboardInterrupt from None
