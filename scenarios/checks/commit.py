@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime.text import join_nodes
 from splitbrain.protocols.commit.transactions import Transact, Work
-from splitbrain.protocols.contract import MAY_BLOCK, MayBlock, declaration_of, kind_of
+from splitbrain.protocols.contract import MAY_BLOCK, MayBlock, declaration_of, field_of, kind_of
 from splitbrain.protocols.values import Map
 from splitbrain.scenarios.checks.checker_inputs import crashed_nodes, is_bundled, stable_from
 from splitbrain.scenarios.checks.run_facts import facts_of
@@ -25,6 +25,7 @@ from splitbrain.sim.check.commit import (
     AC3,
     AC4,
     AC5,
+    DECISIONS,
     OBLIGATIONS,
     Transaction,
     check_commit_properties,
@@ -95,6 +96,8 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
     may_omit_observations = not (is_watched or is_bundled(run.scenario))
     if may_omit_observations and any(transaction.decided for transaction in transactions.values()):
         untested = _record_missing_observations(run, transactions, failure_free, evidence)
+    elif may_omit_observations and _has_decision_without_beginning(run, transactions):
+        untested = DECISIONS, "no node emitted Began for the transactions that were decided"
     if not failure_free:
         evidence.skip(AC4, "a run without faults or lost messages")
     if not bound_us:
@@ -116,6 +119,13 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
         rule, why = untested
         return evidence.lacks(rule, why)
     return result
+
+
+def _has_decision_without_beginning(
+    run: RunResult, transactions: Mapping[Any, Transaction]
+) -> bool:
+    decisions = (seen for _, _, seen, _ in run.observations if kind_of(seen) == "Decided")
+    return any(field_of(seen, "tx") not in transactions for seen in decisions)
 
 
 def _record_missing_observations(

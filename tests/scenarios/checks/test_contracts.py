@@ -210,6 +210,7 @@ COUNTED = [*VOTED, at("n1", "Counted", tx=1, participant="n2")]
     ("check", "script", "verdict", "text"),
     [
         ("atomic-commit", [*VOTED, *decide(True, Word.COMMIT)], "ok", "decided"),
+        ("atomic-commit", decide(True, True), "unknown", "no node emitted Began for the"),
         ("atomic-commit", [*VOTED, *decide("commit", "abort")], "violated", "AC1"),
         ("atomic-commit", [*VOTED, *decide(False, False)], "unknown", "Counted("),
         ("atomic-commit", [*COUNTED, *decide(False, False)], "violated", "AC4"),
