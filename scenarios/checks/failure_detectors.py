@@ -87,12 +87,14 @@ def _with_late_suspicion(violation: Violated, records: Sequence[PairRecord]) -> 
     if violation.obligation not in (detectors.STRONG_COMPLETENESS, detector_timing.DETECTION_TIME):
         return violation
     record = next(one for one in records if (one.monitor, one.target) == counterexample.nodes)
-    ends_us = (end_us for start_us, end_us in record.target_downtimes() if start_us <= missed_us)
-    down_until_us = max(ends_us, default=0)
+    downtimes = (span for span in record.target_downtimes() if span[0] <= missed_us)
+    down_from_us, down_until_us = max(downtimes, default=(0, 0))
+    was_suspected = record.find_first_output_equal_to(True, down_from_us, missed_us) is not None
+    adverb = "again" if was_suspected else "only"
     for change in record.suspicion_changes():
         if change.suspected and missed_us < change.time_us < down_until_us:
             at_us = -(-change.time_us // 1000) * 1000  # rounded up, to stay after the deadline
-            when = f"{record.monitor} suspected it only at {format_duration(at_us)}"
+            when = f"{record.monitor} suspected it {adverb} at {format_duration(at_us)}"
             summary = f"{violation.happened}; {when}"
             return replace(violation, counterexample=replace(counterexample, summary=summary))
     return violation

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Set
 
+from splitbrain._runtime.text import pluralize
 from splitbrain.protocols.spec import spec_of
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Result
@@ -57,7 +58,7 @@ def verdict_for_reached_goal(steps: int) -> Result:
     evidence.count(REACHABILITY)
     return evidence.verdict(
         "the reachability property holds: the model checker found a state that satisfies it, "
-        f"{steps} steps from the initial state",
+        f"{pluralize(steps, 'step')} from the initial state",
         {"steps": steps},
     )
 

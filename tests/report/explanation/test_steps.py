@@ -119,6 +119,35 @@ def test_every_kind_of_drop_names_its_fault_even_without_reruns(fault):
     assert len(found.faults) == 1 and not found.notes
 
 
+@sb.process
+class Scribe:
+    entries: sb.Map[int, str] = sb.durable(sb.Map())
+    boots: int = sb.durable(0)
+
+    def on_start(self, ctx):
+        self.boots += 1
+        if self.boots == 2:
+            self.entries = self.entries.set(1, "a").set(2, "b")
+
+
+def is_blank(state):
+    return not any(scribe.entries for scribe in state.values())
+
+
+def test_shortened_step_marks_the_further_entries_of_a_log():
+    fault = {"at": "1s", "for": "100ms", "crash": "n1"}
+    checks = [{"always": {"that": is_blank}}]
+    scenario = {"protocol": Scribe, "nodes": 1, "faults": [fault], "checks": checks}
+    step = explain(sb.run({**scenario, "duration": "2s"}), rerun=False).steps[-1]
+    assert step.short_effects[0].forms[:2] == ("entries[1]=a, …", "entries[1]=a, …")
+
+
+def test_fault_whose_end_is_a_step_is_not_said_to_be_absent():
+    found = explain(replicas(CUT, {"at": "990ms", "for": "10ms", "pause": "n1"}), rerun=False)
+    assert any(step.time_us == sb.SECOND and step.nodes == ("n1",) for step in found.steps)
+    assert not found.notes
+
+
 def test_without_reruns_a_fault_that_affected_no_step_is_counted():
     late = {"at": "6s", "for": "20ms", "partition": {"isolate": "n2"}}
     found = explain(replicas(CUT, late), rerun=False)

@@ -94,7 +94,8 @@ def check_wait(run, node, peer, text, since_us, answerable_us):
 
 
 def check_stall(run, text, since_us):
-    node, state, at = re.fullmatch(rf"(\w+) was (\w+)(?: down| from {_AT})", text).groups()
+    pattern = rf"(\w+) was (\w+)(?: down| from {_AT}(?: to {_AT})?)"
+    node, state, at, until = re.fullmatch(pattern, text).groups()
     if state == "slowed":
         assert any(node in e["text"] and "as long" in e["text"] for e in run.of_kind("fault"))
         return
@@ -102,6 +103,10 @@ def check_stall(run, text, since_us):
     began = next(e for e in run.of_kind(start) if e["node"] == node and is_at(at, e))
     ends = [e for e in run.of_kind(end) if e["node"] == node and e["id"] > began["id"]]
     assert not ends or ends[0]["t"] > since_us
+    if until:
+        assert is_at(until, ends[0])
+    elif state == "down":
+        assert not ends or ends[0]["t"] >= run.now
 
 
 def news_of(run, node, peer):

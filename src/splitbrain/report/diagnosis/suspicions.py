@@ -243,7 +243,12 @@ def _find_stall(
     A node catches up after a pause, so a pause that ended earlier does not explain the silence.
     """
     if crash := _outage_lasting_past(past, node, "crash", "recover", since_us):
-        return Finding("down", f"{node} was down from {format_timestamp(crash['t'])}", crash["id"])
+        text = f"{node} was down from {format_timestamp(crash['t'])}"
+        for recovery in past.events.of_kinds(("recover",), past.last):
+            if recovery["node"] == node and recovery["id"] > crash["id"]:
+                text += f" to {format_timestamp(recovery['t'])}"
+                break
+        return Finding("down", text, crash["id"])
     if pause := _outage_lasting_past(past, node, "pause", "resume", past.until_us - 1):
         text = f"{node} was paused from {format_timestamp(pause['t'])}"
         return Finding("paused", text, pause["id"])

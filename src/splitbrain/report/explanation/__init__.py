@@ -302,7 +302,7 @@ def _with_steps(
     writer = StepWriter(candidates, chain, changes)
     steps = tuple(writer.step(event_id) for event_id in chosen)
 
-    notes = [*describe_stopped_timers(candidates), *explanation.notes]
+    notes = [*describe_stopped_timers(candidates, initial_states), *explanation.notes]
     changed = (change for event_id in chosen for change in changes[event_id])
     if shortened := dict.fromkeys(change.shortened for change in changed if change.shortened):
         names = join_first([*shortened], _MAX_SHORTENED)
@@ -340,11 +340,14 @@ def _describe_faults(candidates: Candidates, chosen: list[int]) -> tuple[list[st
     # `fault["fault"]` is the index in the plan of the fault that an event begins.
     described = list(candidates.witness.clocks)
     unlisted_count = 0
+    step_times_us = {events[event_id]["t"] for event_id in chosen}
     for fault in faults.began:
         if fault["fault"] in trials.needless:
             continue
         if fault["fault"] in trials.needed or fault in behind_steps:
             described.append(faults.describe(fault))
+        elif faults.end_of(fault) in step_times_us:
+            continue  # a step in which a node resumes or restarts shows its fault, without blame
         elif not trials.is_complete and faults.has_found_target(fault):
             unlisted_count += 1
     # A fault that never began can be needed too, as by a user's check that reads the plan.
@@ -372,6 +375,8 @@ def _note_on_unlisted_faults(
         verb = "does" if unlisted_count == 1 else "do"
         return f"{pluralize(unlisted_count, 'earlier fault')} {verb} not appear in these steps"
     if listed or candidates.faults.has_stopped_a_node:  # no fault event precedes a real kill
+        return ""
+    if any(map(candidates.faults.has_found_target, candidates.faults.began)):
         return ""
     shown = [candidates.events[event_id] for event_id in chosen]
     if any(event["kind"] in WIRE or candidates.earlier_fates(event) for event in shown):

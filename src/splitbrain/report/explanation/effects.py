@@ -166,7 +166,15 @@ class EffectWriter:
         more = ", …" if len(items) < len(changes) else ""
         omitted = [change.path for change in changes if not shown_by_path[change.path]]
         omitted_text = f" ({', '.join(dict.fromkeys(omitted))})" if omitted else ""
-        return _state_effect(Listing(items, more), omitted_text)
+        effect = _state_effect(Listing(items, more), omitted_text)
+        first, *others = changes
+        is_log_entry = first.key is not None and first.key.isdigit()
+        has_more = any(other.path == first.path and other.key != first.key for other in others)
+        if is_log_entry and has_more:
+            # The short forms have only the first entry, at which the log would seem to end.
+            short = [f"{form.removesuffix(', …')}, …" for form in effect.forms[:2]]
+            return replace(effect, forms=(*short, *effect.forms[2:]))
+        return effect
 
     def _format_change(self, change: Change, lost: bool) -> Phrase:
         if lost:

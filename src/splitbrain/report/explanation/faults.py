@@ -163,6 +163,10 @@ class FaultIndex:
             return any(change["id"] > fault["id"] for change in self._outages)
         return fault.get("cut") != []  # the links that a partition blocks; None for other faults
 
+    def end_of(self, fault: Event) -> int | None:
+        """Return when a fault ended, or None if it has not."""
+        return self._healed_us.get(fault["fault"])
+
     def is_clock_fault(self, fault: Event) -> bool:
         """Return whether a ``fault`` event changes a clock."""
         return any(NAMES[cls] in self._entry(fault) for cls in CLOCK_FAULTS)

@@ -2,12 +2,14 @@
 
 A timer that never fires leaves no step to show. Suppose that a node resends a message every 100 ms,
 crashes, and does not set that timer again when it restarts: the only sign is an absence. A timer
-may also have stopped for a good reason, so these are facts and not causes.
+may also have stopped for a good reason, so these are facts and not causes. Two such reasons show in
+the trace, and those timers are left out: the node cancelled it, or it was a leader's timer and the
+node no longer leads.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
@@ -16,6 +18,8 @@ from splitbrain.report.explanation.candidates import Candidates
 from splitbrain.report.explanation.facts import facts_in, payload, type_name
 from splitbrain.report.explanation.values import format_payload
 from splitbrain.report.number_format import format_timestamp
+from splitbrain.sim.check.elections import BECAME, STEPPED
+from splitbrain.sim.trace.replay import StateReplay
 from splitbrain.sim.trace.validate import Event
 
 _MAX_NAMED = 3
@@ -33,6 +37,7 @@ class _Timer:
         stop: The firing or the crash since which it has not been pending. None if it is pending,
             or if the node itself cancelled it.
         is_pending: Whether it is set.
+        is_leaders: Whether the node has set it only while it was the leader.
     """
 
     node: str
@@ -41,13 +46,41 @@ class _Timer:
     is_renewed: bool = False
     stop: Event | None = None
     is_pending: bool = True
+    is_leaders: bool = True
 
 
-def describe_stopped_timers(candidates: Candidates) -> Iterator[str]:
+class _Leaders:
+    """Follows which nodes lead, by their field ``role`` or by their observations."""
+
+    def __init__(self, initial_states: Mapping[str, Any]) -> None:
+        self._roles = StateReplay(initial_states)
+        self._by_observation: dict[str, bool] = {}
+
+    def follow(self, event: Event) -> None:
+        """Take the next event into account."""
+        node = event["node"]
+        delta = event.get("delta", {})
+        self._roles.apply({**event, "delta": {"role": delta["role"]} if "role" in delta else {}})
+        # Not every protocol that emits BecameLeader also emits SteppedDown.
+        if event["kind"] == "crash" or "role" in delta:
+            self._by_observation[node] = False
+        for effect in event.get("effects", ()):
+            if (kind := type_name(effect.get("observe"))) in (BECAME, STEPPED):
+                self._by_observation[node] = kind == BECAME
+
+    def __contains__(self, node: str) -> bool:
+        role = self._roles.fields(node).get("role")
+        has_role = isinstance(role, str) and role.lower() == "leader"
+        return has_role or self._by_observation.get(node, False)
+
+
+def describe_stopped_timers(
+    candidates: Candidates, initial_states: Mapping[str, Any]
+) -> Iterator[str]:
     """Yield a sentence on the timers that a needed crash cancelled, or else on a periodic one."""
     if not (candidates.witness.liveness or candidates.is_stalled):
         return
-    timers = _follow_timers(candidates)
+    timers = _follow_timers(candidates, _Leaders(initial_states))
     # Of the timers of one class, such as a retry per order, only those of the violation matter.
     classes = {type_name(payload(one.value)) for one in timers if _is_of_subject(one, candidates)}
     cancelled: dict[int, list[_Timer]] = {}  # by the id of the crash
@@ -81,15 +114,20 @@ def describe_stopped_timers(candidates: Candidates) -> Iterator[str]:
         )
 
 
-def _follow_timers(candidates: Candidates) -> list[_Timer]:
-    """Return the servers' timers at the end of the run."""
+def _follow_timers(candidates: Candidates, leaders: _Leaders) -> list[_Timer]:
+    """Return the servers' timers at the end of the run, except those of former leaders."""
     # A program's host runs all of its timers by one of its own, so the trace does not show them.
     nodes = candidates.servers - candidates.hidden.keys()
     timers_by_node: dict[str, dict[str, _Timer]] = {node: {} for node in sorted(nodes)}
-    for event in candidates.events.naming(("set", "cancel", "timer", "crash")) if nodes else ():
+    leads_at_violation: dict[str, bool] = {}
+    words = ("set", "cancel", "timer", "crash", "role", BECAME, STEPPED)
+    for event in candidates.events.naming(words) if nodes else ():
         node = event["node"]
         if (timers := timers_by_node.get(node)) is None:
             continue
+        leaders.follow(event)
+        if event["id"] <= candidates.end:
+            leads_at_violation[node] = node in leaders
         if event["kind"] == "crash":
             for timer in timers.values():
                 if timer.is_pending:
@@ -103,9 +141,15 @@ def _follow_timers(candidates: Candidates) -> list[_Timer]:
                 timer = timers.setdefault(str(effect["set"]), _Timer(node, effect["set"]))
                 timer.stop, timer.is_pending = None, True
                 timer.is_renewed |= timer is fired
+                timer.is_leaders &= node in leaders
             elif "cancel" in effect and (cancelled := timers.get(str(effect["cancel"]))):
-                cancelled.is_pending = False
-    return [timer for timers in timers_by_node.values() for timer in timers.values()]
+                cancelled.stop, cancelled.is_pending = None, False
+    return [
+        timer
+        for node, timers in timers_by_node.items()
+        for timer in timers.values()
+        if leads_at_violation.get(node) or not timer.is_leaders
+    ]
 
 
 def _is_of_subject(timer: _Timer, candidates: Candidates) -> bool:
