@@ -32,6 +32,7 @@ from splitbrain.scenarios.process.plugins import Registry
 from splitbrain.sim.check.agreement import LEARNED
 from splitbrain.sim.check.availability import (
     discount_client_pauses,
+    fault_ends_us,
     find_outages,
     first_fault_us,
     summarize_operations,
@@ -227,11 +228,13 @@ def _operations(run: RunResult) -> dict[str, Any]:
     counted = discount_client_pauses(operations_of(run), lifecycle, {*run.scenario.nodes})
     served = to_client_operations(counted, lifecycle)
     threshold_us = run.scenario.unavailable_after_us
-    fault_us = first_fault_us(run.fault_records)
-    gaps = find_outages(served, run.end_us, threshold_us, first_fault_us=fault_us).to_json()
+    fault_us, ends_us = first_fault_us(run.fault_records), fault_ends_us(run.fault_records)
+    outages = find_outages(
+        served, run.end_us, threshold_us, first_fault_us=fault_us, fault_ends_us=ends_us
+    )
     return {
         **summarize_operations(to_client_operations(run.history, lifecycle)),
-        "unavailable": gaps,
+        "unavailable": outages.to_json(),
     }
 
 

@@ -250,7 +250,7 @@ _TABLE = (
         "operations.unavailable.total_us",
         "Total length of the periods in which requests waited or failed, and none succeeded. A "
         "period counts if it exceeds `unavailable_after`, by default ten typical latencies. "
-        "It has no value if a fault may have delayed every request that succeeded.",
+        "It has no value instead of 0 if a fault may have delayed every request that succeeded.",
     ),
     Measure(
         "succeeded_share",

@@ -5,8 +5,9 @@ last success (or at the next invocation, if nothing was pending then) and ends a
 or when the last operation ends. A gap counts as *unavailability* if it is longer than
 :data:`OUTAGE_LATENCY_FACTOR` times the typical latency: the median of the slowest operation type,
 before the first fault if there are enough samples, and without the operations that waited out a
-long gap. Gaps that start after the last invocation do not count: there, one lost message would look
-like an outage.
+long gap. If every successful operation waited for the end of a fault, a gap counts if most of it
+lay before that end. Gaps that start after the last invocation do not count: there, one lost message
+would look like an outage.
 
 Latencies cover successful operations only. A closed-loop client sends nothing while it waits, so
 its percentiles hide an outage that only a few operations waited for (Schroeder, Wierman and
@@ -124,6 +125,8 @@ class _FaultRecord(Protocol):
     def began_us(self) -> int: ...
     @property
     def acted(self) -> bool: ...
+    @property
+    def ended_us(self) -> int | None: ...
 
 
 R = TypeVar("R", bound=_Record)
@@ -246,21 +249,28 @@ def first_fault_us(faults: Iterable[_FaultRecord]) -> int | None:
     return min((fault.began_us for fault in faults if fault.acted), default=None)
 
 
+def fault_ends_us(faults: Iterable[_FaultRecord]) -> list[int]:
+    """Return when the faults that had an effect were lifted, in time order."""
+    return sorted(fault.ended_us for fault in faults if fault.acted and fault.ended_us is not None)
+
+
 def find_outages(
     operations: Sequence[ClientOperation],
     end_us: int,
     threshold_us: int | None = None,
     *,
     first_fault_us: int | None = None,
+    fault_ends_us: Sequence[int] = (),
 ) -> Unavailability:
     """Find the periods in which operations were pending but none succeeded for too long.
 
     Without ``threshold_us``, the limit is derived from this run's latencies, and if possible from
-    those before ``first_fault_us``.
+    those before ``first_fault_us``. The sorted ``fault_ends_us`` show which operations may have
+    waited for a fault.
     """
     gaps = gaps_between_successes(operations, end_us)
     if threshold_us is None:
-        threshold_us = _outage_threshold_us(operations, gaps, first_fault_us)
+        threshold_us = _outage_threshold_us(operations, gaps, first_fault_us, fault_ends_us)
     first_call_us = min((operation.invoked_us for operation in operations), default=0)
     last_call_us = max((operation.invoked_us for operation in operations), default=0)
     last_end_us = max((operation.end_us(end_us) for operation in operations), default=0)
@@ -297,13 +307,19 @@ def _idle_times_us(
 
 
 def _outage_threshold_us(
-    operations: Sequence[ClientOperation], gaps: Sequence[Gap], fault_us: int | None
+    operations: Sequence[ClientOperation],
+    gaps: Sequence[Gap],
+    fault_us: int | None,
+    fault_ends_us: Sequence[int],
 ) -> int:
     """Return how long a period without a successful operation must be to count as an outage.
 
     Suppose that a run's only ``cas`` waits 2 s for a majority, and all else takes 4 ms. It is then
     the median of the slowest type, and would hide the outage that it waited for. So if the
     operations that waited have at least doubled the threshold, it comes from the others.
+
+    If there are no others, the only hint is how long the operations took once their fault had
+    ended. That includes an election or a retry, so it is doubled instead of multiplied by ten.
     """
     served = [
         operation
@@ -311,7 +327,9 @@ def _outage_threshold_us(
         if operation.kind == "ok" and operation.completed_us is not None
     ]
     threshold_us = _learned_threshold_us(served, fault_us)
-    undelayed = _without_delayed(served, gaps)
+    if (needed_us := _time_needed_after_faults_us(served, fault_ends_us)) is not None:
+        return min(threshold_us, 2 * needed_us)
+    undelayed = _without_delayed(served, gaps, fault_ends_us)
     if 0 < len(undelayed) < len(served):
         undelayed_threshold_us = _learned_threshold_us(undelayed, fault_us)
         if 0 < 2 * undelayed_threshold_us <= threshold_us:
@@ -319,15 +337,41 @@ def _outage_threshold_us(
     return threshold_us
 
 
+def _last_within(times_us: Sequence[int], after_us: int, until_us: int) -> int | None:
+    """Return the last of the sorted ``times_us`` in ``(after_us, until_us]``, or None."""
+    index = bisect_right(times_us, until_us)
+    return times_us[index - 1] if index and times_us[index - 1] > after_us else None
+
+
+def _time_needed_after_faults_us(
+    served: Sequence[ClientOperation], fault_ends_us: Sequence[int]
+) -> int | None:
+    """Return the longest time from the end of a fault to the success of an operation that waited.
+
+    Return None unless every operation that took any time was pending when a fault ended.
+    """
+    needed_us = []
+    for operation in served:
+        if operation.latency_us:
+            ended_us = _last_within(fault_ends_us, operation.invoked_us, operation.end_us(0))
+            if ended_us is None:
+                return None
+            needed_us.append(operation.end_us(0) - ended_us)
+    return max(needed_us, default=None)
+
+
 def _without_delayed(
-    served: Sequence[ClientOperation], gaps: Sequence[Gap]
+    served: Sequence[ClientOperation], gaps: Sequence[Gap], fault_ends_us: Sequence[int]
 ) -> list[ClientOperation]:
     """Leave out the operations that were pending during an unusually long gap.
 
     Gaps are compared rather than latencies, because an outage is one gap however many operations
     wait for it. A type of operation that is pending in many long gaps is slow by nature, and stays.
     """
-    lengths_us = [gap.length_us for gap in gaps]
+    # Among a few gaps, those that lasted until a fault had ended could be the median.
+    lengths_us = [
+        gap.length_us for gap in gaps if _last_within(fault_ends_us, gap.from_us, gap.to_us) is None
+    ]
     latencies_us = [operation.latency_us for operation in served if operation.latency_us]
     if not (lengths_us and latencies_us):
         return list(served)

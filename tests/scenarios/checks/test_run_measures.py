@@ -196,9 +196,35 @@ def test_leaders_that_nobody_watched_are_not_reported_as_absent():
 
 def test_a_single_request_under_a_fault_does_not_show_that_there_was_no_outage():
     workload = [invoke(100, "n1", "Work", ms=5)]
-    faults = [{"at": "102ms", "for": "2s", "pause": "n1"}]
+    faults = [{"at": "101ms", "for": "1ms", "pause": "n1"}]
     assert sb.run(REQUESTS, workload=workload).measures["unavailable_s"] == 0
     assert "unavailable_s" not in sb.run(REQUESTS, workload=workload, faults=faults).measures
+
+
+@pytest.mark.parametrize(
+    ("paused_ms", "undisturbed"),
+    [
+        ([100], []),
+        ([100, 1100], []),
+        ([100], [invoke(10, "n1", "Work", ms=0)]),
+        ([100, 1100], [invoke(10, "n1", "Work", ms=5)]),
+    ],
+)
+def test_an_outage_is_reported_although_most_requests_waited_for_it(paused_ms, undisturbed):
+    workload = [*undisturbed, *(invoke(at_ms, "n1", "Work", ms=5) for at_ms in paused_ms)]
+    faults = [{"at": f"{at_ms + 2}ms", "for": "498ms", "pause": "n1"} for at_ms in paused_ms]
+    run = sb.run(REQUESTS, workload=workload, faults=faults, metrics=["operations"])
+    assert run.measures["unavailable_s"] == 0.5 * len(paused_ms)
+    assert run.metrics["operations"]["unavailable"]["total_us"] == 500_000 * len(paused_ms)
+
+
+def test_the_only_request_shows_that_raft_had_no_majority():
+    faults = [{"at": "0s", "for": "2s", "crash": ["n1", "n2"]}]
+    traffic = {"clients": 1, "think": "1ms", "from": "100ms", "until": "200ms"}
+    run = sb.run("raft", nodes=3, traffic=traffic, faults=faults, duration="4s")
+    assert run.measures["requests_succeeded"] == 1
+    assert run.measures["unavailable_s"] > 1.8
+    assert "no request succeeds" in str(run.timeline)
 
 
 @pytest.mark.parametrize("seed", [5, 10, 13, 18, 20])

@@ -31,6 +31,7 @@ from splitbrain.sim.check.availability import (
     Gap,
     Unavailability,
     discount_client_pauses,
+    fault_ends_us,
     find_outages,
     first_fault_us,
     to_client_operations,
@@ -76,8 +77,10 @@ def _requests(record: RunRecord) -> tuple[list[object], list[ClientOperation]]:
 
 def _outages(record: RunRecord, operations: Sequence[ClientOperation]) -> Unavailability:
     threshold_us = record.unavailable_after_us
-    fault_us = first_fault_us(record.faults)
-    return find_outages(operations, record.end_us, threshold_us, first_fault_us=fault_us)
+    fault_us, ends_us = first_fault_us(record.faults), fault_ends_us(record.faults)
+    return find_outages(
+        operations, record.end_us, threshold_us, first_fault_us=fault_us, fault_ends_us=ends_us
+    )
 
 
 def outage_facts(
