@@ -239,15 +239,19 @@ def _resolve_segment(raw: Raw, container: Any, path: Path, step: str) -> str | i
         raise FieldError(
             step, "a key of a scenario", path=(step,), hint=f"did you mean {nested!r}?"
         )
+    if step == "jitter" and path in ((), ("link",)):
+        hint = "jitter is part of the latency: give link.latency a range, such as 10ms..50ms"
+        raise FieldError(step, "a key of a scenario or its link", path=(*path, step), hint=hint)
     where = format_field_path(path) or "a scenario"
-    raise unknown_name_error(step, names, f"the keys of {where}", (*path, step))
+    error = unknown_name_error(step, names, f"the keys of {where}", (*path, step))
+    if not (path or error.hint):
+        hint = f"or a link setting or parameter: {', '.join(_bare_names(raw))}"
+        raise FieldError(step, error.allowed, path=(step,), hint=hint)
+    raise error
 
 
-def _nested_setting(raw: Raw, name: str, top_level: Iterable[str]) -> str | None:
-    """Return the path of the parameter or link setting that ``name`` is closest to, if any.
-
-    Return None if a top-level key is closer.
-    """
+def _bare_names(raw: Raw) -> dict[str, str]:
+    """Map the name of each link setting and parameter to a path that ends in it."""
     paths = {
         key: f"{section}.{key}"
         for section in ("link", "parameters")
@@ -256,7 +260,15 @@ def _nested_setting(raw: Raw, name: str, top_level: Iterable[str]) -> str | None
     if "detectors" in paths:
         for detector, keys in _detector_parameters(raw).items():
             paths |= {key: f"parameters.detectors.{detector}.{key}" for key in keys}
-    candidates: dict[str, str | None] = {**paths, **dict.fromkeys(map(str, top_level))}
+    return paths
+
+
+def _nested_setting(raw: Raw, name: str, top_level: Iterable[str]) -> str | None:
+    """Return the path of the parameter or link setting that ``name`` is closest to, if any.
+
+    Return None if a top-level key is closer.
+    """
+    candidates: dict[str, str | None] = {**_bare_names(raw), **dict.fromkeys(map(str, top_level))}
     closest = get_close_matches(name, candidates, n=1, cutoff=0.8)
     return candidates[closest[0]] if closest else None
 

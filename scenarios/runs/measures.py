@@ -111,7 +111,7 @@ _TABLE = (
         "time to elect a leader",
         "s",
         "elections",
-        "Mean length of the periods without a leader that end in an election.",
+        "Mean length of the periods without a leader that end in an election, including the first.",
         _election_time_us,
         is_main=False,
     ),
@@ -187,7 +187,7 @@ _TABLE = (
     ),
     Measure(
         "missed_crashes",
-        "crashes missed",
+        "missed detections",
         "count",
         "qos.undetected",
         "Crashes that a monitor had not detected by the node's recovery or the end of the run, "
@@ -248,9 +248,10 @@ _TABLE = (
         "time unavailable",
         "s",
         "operations.unavailable.total_us",
-        "Total length of the periods in which requests waited or failed, and none succeeded. A "
-        "period counts if it exceeds `unavailable_after`, by default ten typical latencies. "
-        "It has no value instead of 0 if a fault may have delayed every request that succeeded.",
+        "Total length of the periods in which requests waited or failed, and none succeeded, "
+        "including the wait at start-up. A period counts if it exceeds `unavailable_after`, by "
+        "default ten typical latencies. It has no value instead of 0 if a fault may have delayed "
+        "every request that succeeded.",
     ),
     Measure(
         "succeeded_share",

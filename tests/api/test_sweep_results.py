@@ -3,6 +3,7 @@
 import copy
 import math
 import pickle
+from itertools import pairwise
 
 import pytest
 
@@ -98,3 +99,30 @@ def test_printing_a_failing_run_simulates_nothing_and_spoils_no_explanation(monk
         assert "VIOLATED: strong-completeness" in str(run)
     assert not started
     assert str(sb.explain(run)) == str(sb.explain(untouched))
+
+
+def test_settings_in_place_of_the_seed_are_not_ignored():
+    with pytest.raises(sb.ArgumentError, match=r"sb\.run\(scenario, \*\*\{'timeout': '2s'\}\)"):
+        sb.run(HEARTBEAT, {"timeout": "2s"})
+
+
+@pytest.mark.slow
+def test_a_plot_is_saved_by_the_first_or_the_second_guess(result, tmp_path):
+    pytest.importorskip("matplotlib")
+    picture = result.plot(str(tmp_path / "timeout.png"))
+    assert (tmp_path / "timeout.png").read_bytes().startswith(b"\x89PNG")
+    with pytest.raises(AttributeError, match=r"'savefig'; plot\(.*out="):
+        picture.savefig("timeout.png")
+
+
+@pytest.mark.slow
+def test_long_values_do_not_overlap_on_the_x_axis():
+    pytest.importorskip("matplotlib")
+    latencies = [f"{low}ms..{low + 50}ms" for low in (100, 150, 200, 250)]
+    swept = sb.sweep(HEARTBEAT, {"latency": latencies}, seeds=1, metrics=["qos", "messages"])
+    figure = sb.figure(swept)
+    figure.draw_without_rendering()
+    labels = figure.axes[0].get_xticklabels()
+    boxes = [label.get_window_extent() for label in labels]
+    assert [label.get_text().replace("\n", "") for label in labels] == latencies
+    assert all(left.x1 <= right.x0 for left, right in pairwise(boxes))

@@ -16,6 +16,7 @@ from splitbrain._api.single_run import execute
 from splitbrain.scenarios.loader import ScenarioLike
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.manifest import check_file
+from splitbrain.scenarios.runs.missing_attributes import refuse_attribute
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.search.crash_map import CrashMap
 from splitbrain.tuning.recommendation import Tuning
@@ -65,6 +66,15 @@ class PlotResult:
 
     def _repr_png_(self) -> tuple[bytes, dict[str, int]]:
         return self.png, {"width": _WIDTH}
+
+    if not TYPE_CHECKING:  # type checkers must still reject a wrong attribute
+
+        def __getattr__(self, name: str) -> Any:
+            advice = (
+                'plot(..., out="plot.png") writes a file, and sb.figure(...) returns a '
+                "matplotlib figure"
+            )
+            return refuse_attribute(self, name, advice)
 
 
 Picture = PlotResult

@@ -67,6 +67,11 @@ def run(
         >>> sb.run("two-phase-participant-crash", seed=3).verdict.verdict
         'ok'
     """
+    if isinstance(seed, Mapping):  # sweep takes its settings in this place
+        raise ArgumentError(
+            f"seed: expected an integer, got {seed!r}; to change settings, write "
+            f"sb.run(scenario, **{seed!r})"
+        )
     scenario = load(wanted, **changes)
     if "seeds" in changes and (isinstance(changes["seeds"], int) or len(scenario.seeds) > 1):
         only = scenario.seeds[0] if seed is None else seed

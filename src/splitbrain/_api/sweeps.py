@@ -77,7 +77,12 @@ class SweepResult(BatchResult):
         return Tally(self.rows).verdict(stopped_early=not self.complete)
 
     def plot(self, kind: str | None = None, **options: Any) -> PlotResult:
-        """Plot the measures against the first setting. The arguments are those of `plot`."""
+        """Plot the measures against the first setting. The arguments are those of `plot`.
+
+        ``result.plot("sweep.png")`` is short for ``result.plot(out="sweep.png")``.
+        """
+        if kind is not None and Path(kind).suffix and "out" not in options:
+            return plot(self, out=kind, **options)
         return plot(self, kind, **options)
 
     def __iter__(self) -> Iterator[dict[str, Any]]:

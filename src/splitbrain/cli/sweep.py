@@ -199,6 +199,8 @@ def _hints(planned: Sweep, result: SweepResult) -> Iterator[str]:
     varies_faults = any(path.partition(".")[0] == "faults" for path, _ in planned.vary)
     if planned.raw.get("faults") and not varies_faults:
         yield "to omit the listed faults, add --set 'faults=[]'"
+    if {"time_without_leader_s", "election_time_s", "longest_without_leader_s"} & {*shown}:
+        yield "leader times include the first election, and omit the failover from a cut-off leader"
     if not result.many.metrics and (hint := other_metrics_hint(result.rows, shown)):
         yield textwrap.fill(hint, 100, subsequent_indent="  ")
 

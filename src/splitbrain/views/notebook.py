@@ -153,7 +153,7 @@ def sweep_html(
     ]
     headings = [column.heading for column in columns]
     rows = [list(row) for row in zip(*(column.cells for column in columns), strict=True)]
-    statistic = f": {sweep_text.describe_seeds(seeds)}" if seeds else ""
+    statistic = f": {sweep_text.describe_seeds(seeds, found)}" if seeds else ""
     remarks = (sweep_text.describe_constants(found, metrics), sweep_text.describe_faults(faults))
     return "".join(
         (

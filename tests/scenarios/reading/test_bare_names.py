@@ -55,3 +55,14 @@ def test_a_bare_name_replaces_a_drawn_value():
 def test_a_detectors_parameter_under_parameters_is_shown_its_path():
     with pytest.raises(ScenarioError, match=r"write parameters\.detectors\.phi\.threshold"):
         with_overrides({"protocol": "phi-accrual"}, {"parameters.threshold": 4})
+
+
+def test_an_unknown_name_lists_the_bare_names():
+    with pytest.raises(ScenarioError, match=r"latency, loss, .* threshold"):
+        with_overrides({"protocol": "phi-accrual"}, {"xyz": 4})
+
+
+@pytest.mark.parametrize("name", ["jitter", "link.jitter"])
+def test_jitter_is_advised_as_a_range_of_latencies(name):
+    with pytest.raises(ScenarioError, match=r"give link\.latency a range"):
+        with_overrides({"protocol": "phi-accrual"}, {name: "10ms"})

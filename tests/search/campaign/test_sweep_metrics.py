@@ -12,7 +12,7 @@ from splitbrain.search.campaign.sweep import Sweep, plan_sweep
 from splitbrain.search.campaign.sweep_metrics import choose_shown, families_of
 from splitbrain.search.campaign.sweep_records import records, to_csv
 from splitbrain.search.campaign.sweep_table import points
-from splitbrain.search.campaign.sweep_text import table
+from splitbrain.search.campaign.sweep_text import summary_lines, table
 
 pytestmark = pytest.mark.moderate
 
@@ -99,7 +99,10 @@ def test_only_what_is_equal_in_all_runs_takes_one_line(samples, is_constant):
     ("vary", "faults"),
     [
         ([("nodes", (3, 4))], ("n3 crashes at 20s",)),
-        ([("faults.0.at", ("5s", "6s"))], ("they differ between runs",)),
+        (
+            [("faults.0.at", ("5s", "6s"))],
+            ("they differ between runs (for example, n3 crashes at 5s)",),
+        ),
         ([("faults", ([],))], ()),
     ],
 )
@@ -119,3 +122,30 @@ def test_text_stays_text_in_a_spreadsheet(text):
     for cell in (header[2], cells[2]):
         assert cell in (text, f"'{text}")
         assert not cell.lstrip().startswith(("=", "+", "-", "@"))
+
+
+@pytest.mark.parametrize("text", ["3.10", "007", "1-2", "1/2", "1e3", "12:30"])
+def test_text_that_looks_like_a_number_or_a_date_stays_text_in_a_spreadsheet(text):
+    settings = {"version": text, "loss": "5%", "offset": -1}
+    line = to_csv([row(settings=settings)]).decode().splitlines()[1]
+    assert line.startswith(f'1,"ok","\'{text}","5%",-1,')
+
+
+@pytest.mark.parametrize(("runs", "seeds"), [(6, "3 seeds"), (5, "2 to 3 seeds"), (2, "2 seeds")])
+def test_a_sweep_that_stopped_early_counts_the_seeds_that_it_ran(runs, seeds):
+    sweep = Sweep("x", {}, (("n", (0, 1)),), (1, 2, 3))
+    found = points(sweep, [row(job, {"n": job // 3}) for job in range(runs)], [])
+    assert next(summary_lines("x", sweep.seeds, (), found, [])).startswith(f"x: mean of {seeds} ")
+
+
+@pytest.mark.parametrize(
+    ("keys", "text"),
+    [
+        (["phi_missed_crashes"], "phi: missed detections 0"),
+        (["phi_missed_crashes", "long_missed_crashes"], "missed detections 0"),
+    ],
+)
+def test_a_value_of_one_detector_is_not_claimed_for_all(keys, text):
+    rows = [row(job, measures=dict.fromkeys(keys, 0)) for job in range(2)]
+    found = points(Sweep("x", {}, (), (1, 2)), rows, keys)
+    assert table(found, keys).endswith(f"the same in every run: {text}")

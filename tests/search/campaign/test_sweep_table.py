@@ -113,7 +113,7 @@ def test_seeds_without_a_mistake_count_for_the_recurrence_time() -> None:
     paths = ["qos.d.t_mr", "qos.d.t_d"]
     summary = points(SMALL, rows, paths)
     assert summary[0].cells["qos.d.t_mr"].mean == 150e6
-    assert "2 (1 of 3 runs) (2 missed)" in table(summary, paths)
+    assert "2 (1 of 3 runs) (2 missed in 3 runs)" in table(summary, paths)
 
 
 def test_a_percentile_with_too_few_samples_is_not_called_a_misspelling() -> None:

@@ -193,9 +193,11 @@ def _common_faults(descriptions: Sequence[tuple[str, ...]]) -> tuple[str, ...]:
     """Return the faults that all runs have, and a last entry if some runs have more."""
     common = set(descriptions[0]).intersection(*descriptions)
     listed = tuple(fault for fault in descriptions[0] if fault in common)
-    if all(common.issuperset(faults) for faults in descriptions):
+    example = next((one for faults in descriptions for one in faults if one not in common), None)
+    if example is None:
         return listed
-    return (*listed, "others that differ between runs" if listed else "they differ between runs")
+    others = "others that differ between runs" if listed else "they differ between runs"
+    return (*listed, f"{others} (for example, {example})")
 
 
 def _with_common_duration(sweep: Sweep) -> Sweep:

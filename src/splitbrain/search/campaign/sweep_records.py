@@ -5,6 +5,7 @@ from __future__ import annotations
 import csv
 import io
 import math
+import re
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
@@ -17,6 +18,7 @@ from splitbrain.sim.units import UnitError, parse_duration, parse_probability
 CSV_START = '"seed","verdict"'.encode("utf-8-sig")
 """The first bytes of `to_csv`, by which a later sweep knows that it may replace the file."""
 _FORMULA_STARTS = ("=", "+", "-", "@")
+_NUMBER_OR_DATE = re.compile(r"[0-9.][0-9.,:/ -]*(e[+-]?[0-9]+)?", re.IGNORECASE)
 _QUANTITIES: dict[str, Callable[[Any], float]] = {
     "_s": lambda value: parse_duration(value) / 1e6,
     "_share": parse_probability,
@@ -83,7 +85,9 @@ def to_csv(rows: Sequence[Row], keys: Sequence[str] = ()) -> bytes:
 def _csv_cell(value: object) -> object:
     if value is None or (isinstance(value, float) and math.isnan(value)):
         return ""
-    # A spreadsheet evaluates such text as a formula even within quotes, but not after a '.
-    if isinstance(value, str) and value.lstrip().startswith(_FORMULA_STARTS):
+    # Even within quotes, a spreadsheet evaluates =1+1, and turns the text 3.10 into 3.1 and 1-2
+    # into a date. It does not after a '.
+    text = value.strip() if isinstance(value, str) else ""
+    if text.startswith(_FORMULA_STARTS) or _NUMBER_OR_DATE.fullmatch(text):
         return f"'{value}"
     return value

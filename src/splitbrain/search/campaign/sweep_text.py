@@ -27,11 +27,18 @@ class Column(NamedTuple):
     cells: list[str]
 
 
-def describe_seeds(seeds: Sequence[int]) -> str:
+def describe_seeds(seeds: Sequence[int], found: Sequence[Point]) -> str:
     """Say what the numbers of a sweep with these seeds are."""
     if len(seeds) == 1:
         return f"one run each, with seed {seeds[0]}"
-    return f"mean of {len(seeds):,} seeds ± 95 % confidence interval"
+    return f"mean of {count_seeds(seeds, found)} ± 95 % confidence interval"
+
+
+def count_seeds(seeds: Sequence[int], found: Sequence[Point]) -> str:
+    """Say how many seeds each point has, which is fewer than planned if the sweep stopped early."""
+    fewest = min((point.runs for point in found), default=len(seeds))
+    most = max((point.runs for point in found), default=len(seeds))
+    return pluralize(most, "seed") if fewest == most else f"{fewest:,} to {most:,} seeds"
 
 
 def describe_faults(faults: Sequence[str], limit: int = _MAX_FAULTS) -> str:
@@ -52,7 +59,7 @@ def summary_lines(
     keys: Sequence[str],
 ) -> Iterator[str]:
     """Yield a sweep's heading, its faults and its `table`."""
-    yield f"{name}: {describe_seeds(seeds)}"
+    yield f"{name}: {describe_seeds(seeds, found)}"
     yield from _wrapped(describe_faults(faults))
     if found:
         yield from ("", *table(found, keys).splitlines())
@@ -98,11 +105,14 @@ def value_columns(found: Sequence[Point], keys: Sequence[str]) -> Iterator[Colum
 def describe_constants(found: Sequence[Point], keys: Sequence[str]) -> str:
     """List the values that are equal in all runs; return "" if there are none."""
     values = {key: found[0].cells[key].mean or 0 for key in keys if is_constant(found, key)}
+    subjects = {label_of(key).subject for key in keys} - {""}  # the detectors or rumors
     texts = []
     for key, value in values.items():
         label = label_of(key)
-        alike = (other for other in keys if label_of(other).words == label.words)
-        if all(values.get(other) == value for other in alike):  # it holds for every detector
+        alike = [other for other in keys if label_of(other).words == label.words]
+        shown = {label_of(other).subject for other in alike}
+        holds_for_all = all(values.get(other) == value for other in alike)
+        if holds_for_all and len(shown) > 1 and shown == subjects:
             label = label._replace(subject="")
         texts.append(label.with_value(value))
     return f"the same in every run: {'; '.join(dict.fromkeys(texts))}" if texts else ""
@@ -130,7 +140,8 @@ def _cell(point: Point, key: str, scale: float, places: int) -> str:
     if 0 < cell.n < point.runs:
         text += f" ({cell.n:,} of {pluralize(point.runs, 'run')})"
     if cell.undetected:
-        text += f" ({cell.undetected:,} missed)"
+        runs = f" in {point.runs:,} runs" if point.runs > 1 else ""  # the other numbers are means
+        text += f" ({cell.undetected:,} missed{runs})"
     return text
 
 

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 from splitbrain._runtime.text import join_with_and, pluralize
 from splitbrain.report.metric_labels import label_of
 from splitbrain.search.campaign.sweep_table import is_constant, largest_mean
-from splitbrain.search.campaign.sweep_text import describe_faults, format_setting
+from splitbrain.search.campaign.sweep_text import count_seeds, describe_faults, format_setting
 from splitbrain.sim.units import (
     UnitError,
     parse_bandwidth,
@@ -135,7 +135,7 @@ def _note_lines(
     sweep: Sweep | ManyRuns, found: Sequence[Point], panels: Sequence[list[str]], omitted: int
 ) -> Iterator[str]:
     statistic = "mean with 95 % CI (Student t)" if len(sweep.seeds) > 1 else "one run per point"
-    seeds = pluralize(len(sweep.seeds), "seed")
+    seeds = count_seeds(sweep.seeds, found)
     yield f"scenario {sweep.name} · {seeds} · {statistic} · sweep {sweep.digest[:8]}"
     if sweep.faults:
         yield describe_faults(sweep.faults, _MAX_FAULTS)
@@ -230,6 +230,7 @@ def _draw(axes: Axes, sweep: Sweep | ManyRuns, lines: _Lines, keys: Sequence[str
         )
     axes.set_xticks(ticks, [_value_label(value) for value in values])
     axes.set_xlim(-0.35, len(values) - 0.65)
+    _separate_tick_labels(axes)
     axes.margins(y=0.15)
     if not any(cell.has_negative for cell in cells):
         top = 1.12 * axes.dataLim.y1 or 1
@@ -238,6 +239,21 @@ def _draw(axes: Axes, sweep: Sweep | ManyRuns, lines: _Lines, keys: Sequence[str
     axes.set_xlabel(f"{name} ({spacing})" if spacing else name)
     axes.set_title((label if len(keys) == 1 else label._replace(subject="")).heading, loc="left")
     axes.yaxis.set_major_formatter(lambda value, _: f"{value:,.10g}")
+
+
+def _separate_tick_labels(axes: Axes) -> None:
+    """If the values on the x axis overlap, break the ranges among them, and then slant them."""
+    if _tick_labels_overlap(axes):
+        texts = [label.get_text().replace("..", "..\n", 1) for label in axes.get_xticklabels()]
+        axes.set_xticks(axes.get_xticks(), texts)
+    if _tick_labels_overlap(axes):
+        for label in axes.get_xticklabels():
+            label.set(rotation=45, rotation_mode="anchor", horizontalalignment="right")
+
+
+def _tick_labels_overlap(axes: Axes) -> bool:
+    spans = sorted(tuple(label.get_window_extent().intervalx) for label in axes.get_xticklabels())
+    return any(start < end for (_, end), (start, _) in pairwise(spans))
 
 
 def _setting_name(path: str) -> str:
