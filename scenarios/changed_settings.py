@@ -53,7 +53,7 @@ def changed_settings(raw: Mapping[str, Any]) -> dict[str, Any]:
     ignored = [*_NOT_SETTINGS]
     for dimension in parse_draw(raw.get("drawn")).values():
         ignored += [without_alias(dict(raw), path) for path in dimension.paths]
-        ignored += dimension.paths
+        ignored += map(_up_to_list_item, dimension.paths)
     if _is_from_auto_nemesis(raw, original):
         raw = {**raw, "nemesis": AUTO}
         ignored += [*_WRITTEN_BY_AUTO, "link.fifo"]
@@ -61,6 +61,13 @@ def changed_settings(raw: Mapping[str, Any]) -> dict[str, Any]:
     as_run = replace(original, draw=None, nemesis=None).for_seed(0)
     differences = (dict(_differences(own.raw, raw, ignored)) for own in (original, as_run))
     return min(differences, key=len)
+
+
+def _up_to_list_item(path: str) -> str:
+    """Shorten ``checks.0.bound`` to ``checks.0``, since a path may skip the name of the check."""
+    parts = path.split(".")
+    lengths = (length for length, part in enumerate(parts, 1) if part.isdecimal())
+    return ".".join(parts[: next(lengths, len(parts))])
 
 
 def _is_from_auto_nemesis(raw: Mapping[str, Any], original: Scenario) -> bool:
@@ -79,8 +86,16 @@ def _differences(
             continue
         if isinstance(after, Mapping) and isinstance(before or {}, Mapping):
             yield from _differences(before or {}, after, ignored, f"{path}.")
-        else:
+        elif not _differ_only_in_ignored_items(before, after, ignored, f"{path}."):
             yield path, after
+
+
+def _differ_only_in_ignored_items(old: Any, new: Any, ignored: list[str], prefix: str) -> bool:
+    """Return whether two lists differ only in items such as ``checks.0``."""
+    if not (isinstance(old, list) and isinstance(new, list) and len(old) == len(new)):
+        return False
+    old_items, new_items = ({str(i): item for i, item in enumerate(one)} for one in (old, new))
+    return not any(_differences(old_items, new_items, ignored, prefix))
 
 
 def describe_changed_settings(raw: Mapping[str, Any]) -> str:

@@ -220,6 +220,18 @@ def test_missing_majority_is_counted_among_the_voters_of_an_uncommitted_change()
     assert cause.text.endswith("voters in force (n1, n2) was up and connected: n1 was down")
 
 
+def test_joint_configuration_that_only_removed_servers_still_use_is_not_named():
+    remove = {
+        "invoke": "ChangeMembership",
+        "with": {"changes": [{"remove": "n1"}, {"remove": "n2"}]},
+    }
+    workload = [{"at": "300ms", "node": "leader", **remove}]
+    faults = [{"at": "500ms", "crash": ["n3", "n5"]}]
+    run = run_of(TWO_DOWN, protocol="raft", nodes=5, workload=workload, faults=faults)
+    (cause,) = explain(run).causes
+    assert "voters in force (n3–n5) was" in cause.text
+
+
 def test_servers_are_not_called_the_voters_after_a_change_that_no_running_server_shows():
     remove = {"invoke": "ChangeMembership", "with": {"changes": [{"remove": "n1"}]}}
     workload = [{"at": "300ms", "node": "leader", **remove}]

@@ -1,5 +1,7 @@
 """A report tells each event at its own time, includes the repair, and leaves out noise."""
 
+import re
+
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
@@ -93,6 +95,11 @@ def test_outage_without_end_says_when_the_clients_have_stopped_asking():
     (text,) = texts(run, "outage")
     seconds = (run.end_us - max(operation.completed_us for operation in run.history)) / 1e6
     assert text.endswith(f"until the end, but none is pending in the last {seconds:.2f}s")
+
+
+def test_summary_of_partial_outages_says_how_long_they_last():
+    (text,) = texts(sb.run("cap-partition", checks=[]), "outage")
+    assert re.fullmatch(r"some requests .* do not succeed for .*\ds, while others do", text)
 
 
 def test_loss_is_not_repeated_below_the_fault_that_says_as_much():

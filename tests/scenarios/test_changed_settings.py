@@ -29,6 +29,14 @@ def test_what_an_automatic_nemesis_generates_is_one_change():
     assert changed_settings(raw) == {"nemesis": "auto"}
 
 
+@pytest.mark.moderate
+def test_value_that_a_seed_draws_inside_a_list_is_no_change():
+    scenario = load("fuzz-two-phase-commit")
+    stored = scenario.for_seed(1).raw
+    assert stored["checks"] != scenario.raw["checks"]
+    assert changed_settings(stored) == {}
+
+
 @pytest.mark.slow
 def test_no_bundled_scenario_differs_from_itself_as_a_trace_stores_it():
     names = groups()

@@ -125,8 +125,12 @@ def failures_in_a_row(run, line, count, names, span):
     assert int(count) in counts
 
 
-@sentence(r"some requests(?: at (?:NODES|(\d+) clients))? do not succeed, while others do")
-def some_requests_fail(run, line, names, count):
+@sentence(r"some requests(?: at (?:NODES|(\d+) clients))? do not succeedLASTING, while others do")
+def some_requests_fail(run, line, names, count, lasting):
+    subjects = [("request", client) for client in who(run.replies())]
+    subjects += [(name, "") for name in {one["value"]["$"] for one in run.replies()}]
+    periods = [period for one in subjects for period in silences(line, requests(run, *one))]
+    assert_lengths(lasting, periods)
     served = [one for one in run.replies() if one.get("outcome") == "ok"]
     overtaken = who(
         one

@@ -151,7 +151,7 @@ def test_the_callers_axes_get_no_more_panels():
 def test_the_title_mentions_changed_settings(changes, line):
     run = sb.run("cap", **changes)
     title, *rest = sb.figure(run, size=(12, 6)).get_suptitle().splitlines()
-    assert (title, rest) == (run.scenario.title, line)
+    assert (title, rest) == (run.scenario.name if line else run.scenario.title, line)
 
 
 def test_idle_time_is_left_out_only_if_nothing_is_pending():
@@ -270,3 +270,16 @@ def test_many_commits_and_aborts_do_not_hide_each_other():
 def test_message_that_a_fault_is_aimed_at_is_labelled_as_lost():
     shown = labels(bundled("two-generals"), "spacetime")
     assert "lost" in shown and "message" not in shown
+
+
+def test_message_to_a_crashed_node_is_not_drawn_as_dropped_before_the_crash():
+    faults = [{"at": "9500us", "crash": "n2"}]
+    run = sb.run({"protocol": Greeter, "nodes": 3, "link": "10ms", "duration": "1s"}, faults=faults)
+    lines = sb.figure(run, "spacetime").axes[0].lines
+    assert [x for line in lines if line.get_marker() == "x" for x in line.get_xdata()] == [0.01]
+
+
+def test_label_of_a_catch_up_covers_no_crash():
+    again = {"at": "2300ms", "for": "2ms", "crash": "n1"}
+    assert "caught up" in labels(sb.run(LAGGING))
+    assert "caught up" not in labels(sb.run(LAGGING, faults=[*LAGGING["faults"], again]))

@@ -177,7 +177,7 @@ class _Links:
         do_all_vote = not (others or first.outgoing) and {*first.incoming} == {*self._servers}
         if do_all_vote and not may_have_changed:
             return f"the {len(self._servers)} servers"
-        return f"the voters in force ({' or '.join(map(str, self._configurations))})"
+        return f"the voters in force ({', or else '.join(map(str, self._configurations))})"
 
     def connected_to(self, node: str, *, is_inbound: bool) -> list[str]:
         """Return a node, and the servers that can reach it or else those that it can reach."""

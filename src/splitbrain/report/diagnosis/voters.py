@@ -65,7 +65,10 @@ def voters_in_force(
         delta = {name: change for name, change in event.get("delta", {}).items() if name == _FIELD}
         replay.apply({"node": node, "kind": event["kind"], "delta": delta})
         current[node] = _voters_of(replay.fields(node)[_FIELD]) if replay.is_up(node) else None
-    return [voters for voters in dict.fromkeys((*replaced, *current.values())) if voters]
+    found = [voters for voters in dict.fromkeys((*replaced, *current.values())) if voters]
+    # A removed server may never hear of the end of a joint configuration. Whatever is a quorum of
+    # that one is a quorum of its successor too, so it adds nothing.
+    return [one for one in found if not (one.outgoing and Voters(one.incoming) in found)]
 
 
 def _voters_of(configuration: Any) -> Voters | None:

@@ -308,4 +308,6 @@ def _describe_partial(facts: Sequence[Fact]) -> str:
     are_few = len(clients) <= _MAX_NAMED_CLIENTS
     where = format_nodes(clients) if are_few else f"{len(clients)} clients"
     whose = f" at {where}" if all(fact.nodes for fact in facts) else ""
-    return first_fitting(_clauses(facts), f"some requests{whose} do not succeed, while others do")
+    # An entry's times are those at which its outages begin, which may be long before they end.
+    summary = f"some requests{whose} do not succeed{_lengths(facts)}, while others do"
+    return first_fitting(_clauses(facts), summary)

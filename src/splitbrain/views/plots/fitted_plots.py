@@ -22,7 +22,7 @@ from splitbrain.views.plots.node_marks import draw_node_marks, visible_marks
 from splitbrain.views.plots.operation_list import operations_panel
 from splitbrain.views.plots.replica_differences import differences_panel
 from splitbrain.views.plots.single_run_results import RunView
-from splitbrain.views.plots.style import COLOURS, Panel, time_figure
+from splitbrain.views.plots.style import COLOURS, Panel, shorten_label, time_figure
 from splitbrain.views.plots.suspicion import Pair, suspicion_figure
 from splitbrain.views.plots.swimlanes import (
     Lane,
@@ -92,7 +92,7 @@ def _voter_lanes(run: RunView) -> list[Lane]:
     changes = [*voters[:1], *(new for old, new in pairwise(voters) if new.text != old.text)]
     ends = [*(one.from_us for one in changes[1:]), run.end_us]
     lanes = [
-        Lane("voters", bars, COLOURS[2], text=one.text)
+        Lane(shorten_label(f"voters {one.text}", 30), bars, COLOURS[2])
         for one, end_us in zip(changes, ends, strict=False)
         if (bars := clip_spans([(one.from_us, end_us)], run.span))
     ]

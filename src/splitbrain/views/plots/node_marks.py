@@ -41,6 +41,9 @@ def visible_marks(run: RunView, nodes: Sequence[str]) -> list[Mark]:
 def draw_node_marks(axes: Axes, run: RunView, nodes: Sequence[str]) -> list[Artist]:
     """Draw on a panel that has a row for each of ``nodes``, and return the legend's entries."""
     labels = LabelLayout(run.span, _CHAR_WIDTH * text_magnification(axes))
+    for row, node in enumerate(nodes):
+        for from_us, _ in (*run.downs(node), *run.pauses(node)):
+            labels.block(from_us, row)
     return [*_draw_catch_ups(axes, run, nodes, labels), *_draw_marks(axes, run, nodes, labels)]
 
 
@@ -100,9 +103,6 @@ def _draw_marks(
         look |= {"color": colour, "label": shorten_label(name, 24), "zorder": 4}
         handles += axes.plot(x, y, linestyle="", **look)
     labelled = [one for marks in series.values() for one in marks if one.labels]
-    for node, row in rows.items():
-        for from_us, _ in (*run.downs(node), *run.pauses(node)):
-            labels.block(from_us, row)
     for one in labelled:
         labels.block(one.at_us, rows[one.node])
     # From right to left, so that of a node's close observations, the last one has its label.

@@ -266,14 +266,14 @@ def _end(one: MessageArrow, rows: dict[str, int], latency_us: int) -> tuple[floa
     """Return the point at which a message's arrow ends in the diagram.
 
     The arrow of a dropped message stops early: about halfway if the message was dropped at send
-    time, and just before the receiver if it was dropped later.
+    time, and beside the receiver's line, at the time of the drop, if it was dropped later.
     """
     start, end = rows[one.src], rows[one.dst]
     if not one.lost:
         return seconds(one.end_us), end
-    taken = one.end_us - one.sent_us
-    fraction = 0.85 if taken else 0.45
-    return seconds(one.sent_us + fraction * (taken or latency_us)), start + fraction * (end - start)
+    if one.end_us > one.sent_us:
+        return seconds(one.end_us), start + 0.85 * (end - start)
+    return seconds(one.sent_us + 0.45 * latency_us), start + 0.45 * (end - start)
 
 
 def _draw_lost(
@@ -285,11 +285,13 @@ def _draw_lost(
 ) -> None:
     """Mark each dropped message with an X and the reason for the drop.
 
-    Messages with the same reason and send time share one label.
+    Messages with the same reason and send time share one label, which covers no other X.
     """
     named: dict[tuple[str, int], None] = {}
-    for one in lost:
-        x, y = _end(one, rows, latency_us)
+    ends = [(one, *_end(one, rows, latency_us)) for one in lost]
+    for _, x, y in ends:
+        labels.block(x * 1e6, y)
+    for one, x, y in ends:
         axes.plot([x], [y], "x", color=ink(), markersize=4.5, zorder=5)
         together = (one.lost, one.sent_us)
         if together not in named and labels.take(x * 1e6, y, len(one.lost)):

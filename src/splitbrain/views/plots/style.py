@@ -235,9 +235,9 @@ def caption(figure: Figure, run: RunView, more: str = "") -> None:
     footer = f"scenario {run.name} · seed {run.seed} · {digest}"
     if notes := " · ".join(filter(None, (more, run.note))):
         footer += f"\n{notes}"
-    title = shorten_label(run.title or run.name, _MAX_TITLE)
-    if run.changes:  # with them, the title may no longer be true
-        title += f"\n{shorten_label(f'changed: {run.changes}', _MAX_TITLE)}"
+    # With changes, the title may no longer be true.
+    lines = [run.name, f"changed: {run.changes}"] if run.changes else [run.title or run.name]
+    title = "\n".join(shorten_label(line, _MAX_TITLE) for line in lines)
     add_title_and_note(figure, footer, title)
 
 
