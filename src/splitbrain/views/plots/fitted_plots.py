@@ -126,8 +126,9 @@ def _event_times(run: RunView) -> Iterator[int]:
         yield from (from_us, to_us)
     for spans in doubt_intervals(run).values():
         yield from (at_us for span in spans for at_us in span)
-    for period in (*run.details().disagreements, *run.details().catch_ups):
-        yield period.from_us
-        yield run.end_us if period.to_us is None else period.to_us
+    for periods in (run.details().disagreements, run.details().catch_ups):
+        for period in periods:
+            yield period.from_us
+            yield run.end_us if period.to_us is None else period.to_us
     if run.violated_us is not None:
         yield run.violated_us

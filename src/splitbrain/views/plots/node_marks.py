@@ -124,7 +124,7 @@ def _choose_series(marks: Sequence[Mark]) -> dict[str, list[Mark]]:
     """
     kinds = sorted(group_by(marks, lambda one: one.kind).values(), key=len)[:_MAX_KINDS]
     spare_colours = len(_MARK_COLOURS) - len(kinds)
-    series = {}
+    series: dict[str, list[Mark]] = {}
     for alike in kinds:
         kind = alike[0].kind
         variants = group_by(alike, lambda one: one.variant)

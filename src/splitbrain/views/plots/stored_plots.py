@@ -47,7 +47,7 @@ class StoredPlots:
 
         Raises PlotError if the run lacks the data for a plot, and MissingExtra without matplotlib.
         """
-        files = {}
+        files: dict[str, bytes] = {}
         with plot_style():
             for kind in self.kinds:
                 drawn = render_formats(self.figure(kind), endings)
