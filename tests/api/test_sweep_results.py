@@ -102,8 +102,8 @@ def test_printing_a_failing_run_simulates_nothing_and_spoils_no_explanation(monk
 
 
 def test_settings_in_place_of_the_seed_are_not_ignored():
-    with pytest.raises(sb.ArgumentError, match=r"sb\.run\(scenario, \*\*\{'timeout': '2s'\}\)"):
-        sb.run(HEARTBEAT, {"timeout": "2s"})
+    run = sb.run(HEARTBEAT, {"timeout": "2s"})
+    assert run.digest == sb.run(HEARTBEAT, timeout="2s").digest != sb.run(HEARTBEAT).digest
 
 
 @pytest.mark.slow

@@ -32,7 +32,7 @@ from splitbrain.sim.programs.lifecycle import CannotRun
 
 def run(
     wanted: str | Path | Mapping[str, Any] | Scenario,
-    seed: int | None = None,
+    seed: int | Mapping[str, Any] | None = None,
     *,
     trace: bool = True,
     raises: bool = True,
@@ -46,7 +46,8 @@ def run(
 
     Args:
         wanted: The scenario, in any form that `load` accepts.
-        seed: The seed. Defaults to the scenario's first.
+        seed: The seed. Defaults to the scenario's first. A mapping in its place is taken as
+            overrides by dotted path.
         trace: Record every event. Needed for replay, `ask` and the viewer.
         raises: If False, an exception in a simulated protocol becomes a violation and is stored
             in the result's ``error``.
@@ -67,11 +68,9 @@ def run(
         >>> sb.run("two-phase-participant-crash", seed=3).verdict.verdict
         'ok'
     """
-    if isinstance(seed, Mapping):  # sweep takes its settings in this place
-        raise ArgumentError(
-            f"seed: expected an integer, got {seed!r}; to change settings, write "
-            f"sb.run(scenario, **{seed!r})"
-        )
+    if isinstance(seed, Mapping):  # settings, which `sweep` takes in this place
+        changes = {**seed, **changes}
+        seed = None
     scenario = load(wanted, **changes)
     if "seeds" in changes and (isinstance(changes["seeds"], int) or len(scenario.seeds) > 1):
         only = scenario.seeds[0] if seed is None else seed
