@@ -392,6 +392,8 @@ def _format_link_endpoints(fault: Link | Hold, style: _Style) -> str:
             return f"messages on all links {owners}"
     if fault.dst == _ALL:
         return f"messages to and from {src}"
+    if len(fault.dst) > 1 and not style.for_trace:  # "n1 and n4 and n5" would include n4–n5
+        return f"messages between {src} and each of {dst}"
     return f"messages between {src} and {dst}"
 
 

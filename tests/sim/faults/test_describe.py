@@ -66,6 +66,11 @@ def test_a_description_without_times_is_the_same_at_any_time() -> None:
             "from 0s on messages between n1 and n2 are held back",
         ),
         (
+            {"at": "0s", "hold": {"from": "n1", "to": ["n2", "n3"]}},
+            "from 0s on messages between n1 and n2 and n3 are held back",
+            "from 0s on messages between n1 and each of n2 and n3 are held back",
+        ),
+        (
             {"at": "2m", "after": {"sends": "Vote"}, "crash": "trigger", "escape": 1},
             "when a node sends Vote (from 2m on), that node crashes inside that step, "
             "when 1 message has left",
