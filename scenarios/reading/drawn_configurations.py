@@ -149,7 +149,7 @@ class _ConfigurationSpace:
         streams = Streams(seed)
         raw = self.base.raw
         choices = tuple(
-            int(streams[f"draw/{without_alias(raw, name)}"].random() * len(dimension))
+            int(streams[f"draw/{self._stream_name(name)}"].random() * len(dimension))
             for name, dimension in self.dimensions.items()
         )
         if self.known is not None and choices in self.known:
@@ -168,6 +168,12 @@ class _ConfigurationSpace:
         if self.known is not None:
             self.known[choices] = concrete
         return keep_replaced(self.base, scenario, concrete)
+
+    def _stream_name(self, name: str) -> str:
+        """Return an entry's stream. The label of a ``one_of`` is no setting, even if one has it."""
+        dimension = self.dimensions[name]
+        is_label = isinstance(dimension, Choices) and dimension.grouped and "." not in name
+        return name if is_label else without_alias(self.base.raw, name)
 
     @cached_property
     def _record(self) -> dict[str, Any]:

@@ -2,6 +2,7 @@
 
 import pytest
 
+import splitbrain as sb
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.reading.overrides import with_overrides
 
@@ -50,6 +51,13 @@ def test_a_bare_name_and_its_path_cannot_both_be_set():
 def test_a_bare_name_replaces_a_drawn_value():
     raw = {"protocol": "raft", "draw": {"link.loss": ["0%", "5%"]}}
     assert with_overrides(raw, {"loss": "1%"})["draw"] is None
+
+
+def test_a_group_that_is_labelled_like_a_parameter_draws_as_in_release_0_8():
+    group = {"one_of": [{"parameters.interval": "1s"}, {"parameters.interval": "2s"}]}
+    raw = {"protocol": "heartbeat", "nodes": 2, "duration": "1ms", "draw": {"interval": group}}
+    drawn = [sb.run(raw, seed=seed).scenario.drawn["parameters.interval"] for seed in range(1, 9)]
+    assert drawn == ["2s", "1s", "2s", "2s", "1s", "2s", "1s", "1s"]
 
 
 def test_a_detectors_parameter_under_parameters_is_shown_its_path():
