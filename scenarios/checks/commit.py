@@ -74,7 +74,8 @@ def check_atomic_commit(run: RunResult, parameters: Mapping[str, Any]) -> Result
     transactions = collect_transactions(
         run.stream, run.cluster.byzantine, needs_began=not is_watched
     )
-    names = TransactionNames(transactions, run.history, collect_stops(run.cluster.lifecycle))
+    stops = collect_stops(run.cluster.lifecycle)
+    names = TransactionNames(transactions, run.history, stops, run.on)
     for tx, name in names.by_id.items():
         transactions[tx].name = name
     is_disturbed = any(record.disturbed for record in run.fault_records)

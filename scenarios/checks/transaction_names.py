@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 def name_transactions(run: RunResult) -> TransactionNames:
     """Name the transactions of a run that is in memory."""
     facts = facts_of(run)
-    return TransactionNames(facts.transactions, run.history, facts.stops)
+    return TransactionNames(facts.transactions, run.history, facts.stops, run.on)
 
 
 class TransactionNames:
@@ -39,6 +39,7 @@ class TransactionNames:
         found: Mapping[Any, Transaction],
         history: Sequence[OperationRecord],
         stops: Iterable[NodeStop],
+        on: str = "simulator",
     ) -> None:
         self._outages: dict[str, list[NodeStop]] = {}
         for stop in stops:
@@ -49,7 +50,14 @@ class TransactionNames:
         # Operations of other types, such as reads, use up no number.
         other_ids = [record.id for record in history if type(record.call) not in transaction_types]
 
+        # The model checker numbers the calls node by node, before it chooses their order.
+        invoked = [record for record in history if type(record.call) in transaction_types]
+        invoked.sort(key=lambda record: record.invoked_us)
+        places = {record.id: place for place, record in enumerate(invoked, 1)}
+
         def numbered(call: OperationRecord) -> str:
+            if on == "explorer":
+                return f"T{places[call.id]}"
             # A call's id is its position in the history. Subtract the other calls before it.
             return f"T{call.id - bisect_left(other_ids, call.id) + 1}"
 

@@ -98,6 +98,12 @@ def test_the_demo_makes_one_call_unless_more_are_asked_for(splitbrain: Splitbrai
     assert json.loads(more.stdout)["bounds"]["operations"] == 2
 
 
+def test_the_only_transaction_of_a_counterexample_is_t1(splitbrain: Splitbrain) -> None:
+    done = splitbrain("explore", "two-phase-commit", "--mistake", "decides-before-all-votes")
+    assert done.exit_code == 1
+    assert "(transaction T1)" in done.stdout and "T2" not in done.stdout
+
+
 def test_a_core_protocol_with_an_invariant_runs_alone(splitbrain: Splitbrain, lock: Path) -> None:
     done = splitbrain("explore", "2pc", "--invariant", "hasty_lock:always_true", "--json")
     assert json.loads(done.stdout)["bounds"]["nodes"] == 3

@@ -128,6 +128,7 @@ class RunRecord:
             steps that it undid. They are not if a disk loses writes that it has acknowledged.
         all_lines: Returns the whole trace, if ``lines`` leaves out the routine events.
         known: A cache that all records of one run share.
+        on: What made the run; see `RunResult.on`.
     """
 
     scenario: Mapping[str, Any]
@@ -145,6 +146,7 @@ class RunRecord:
     counts_lost_writes: bool = False
     all_lines: Callable[[], Iterable[bytes]] | None = None
     known: dict[Any, Any] = field(default_factory=dict, repr=False)
+    on: str = "simulator"
 
     @property
     def stream(self) -> list[Observed]:
@@ -291,6 +293,7 @@ def record_run(run: RunResult) -> RunRecord:
         counts_lost_writes=untraced.lost_steps is not None and not has_lying_disk,
         is_bundled=is_bundled(run.scenario),
         known=_cache_of(run),
+        on=run.on,
     )
 
 
@@ -420,6 +423,7 @@ def record_trace(
         untraced,
         lines=lambda: lines,
         initial_states=lambda: initial_states or {},
+        on=header.get("on", "simulator"),
     )
     record.is_bundled = not any(":" in name for name in record.protocols)  # else `module:Class`
     twinned = _twinned_nodes(plan)

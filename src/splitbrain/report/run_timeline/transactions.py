@@ -69,7 +69,7 @@ class Transactions:
     def __init__(self, record: RunRecord) -> None:
         self._record = record
         self.found = record.facts.transactions
-        self._named = TransactionNames(self.found, record.history, record.facts.stops)
+        self._named = TransactionNames(self.found, record.history, record.facts.stops, record.on)
         self.names = {
             tx: f"transaction {name}" if name.isdecimal() else name
             for tx, name in self._named.by_id.items()
