@@ -36,6 +36,8 @@ _TOPICS = {
     "consistency": "linearizable",
     "availability": "progress",
 }
+# The rules of a larger check that are also checks of their own.
+_RULE_CHECKS = {"election-safety": "one-leader-per-term"}
 # In a commit protocol, a name with one of these words asks whether every node decides.
 _TERMINATION = re.compile("terminat|block|decide|doubt|liveness|stuck")
 _EXAMPLE_BOUND = "3s"
@@ -180,6 +182,8 @@ class CheckHints:
             for name in self._specific
             if any(_words(rule.id) == words for rule in CHECKS[name].obligations)
         ]
+        if (rule_check := _RULE_CHECKS.get("-".join(words))) in self._specific:
+            with_rule.insert(0, str(rule_check))
         stems = _stems(words)
         stems |= _stems([topic for word, topic in _TOPICS.items() if _stems([word]) & stems])
         related = [name for name in self._specific if stems & _stems(_words(name))]

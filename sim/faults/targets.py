@@ -69,7 +69,7 @@ class PlanScope:
 
         It is used to parse the senders and receivers in network faults, and the targets of pauses.
         """
-        return replace(self, nodes=(*self.nodes, *self.clients), clients=())
+        return replace(self, nodes=tuple(dict.fromkeys((*self.nodes, *self.clients))))
 
     def failure_domain_names(self, kind: str) -> tuple[str, ...]:
         """Return the names of all racks, zones or regions, depending on ``kind``."""
@@ -201,6 +201,8 @@ def _target_syntax_hint(word: str, setting: PlanScope) -> str:
         return "trigger is the target of a fault with an event, such as after: {sends: Vote}"
     if word == "random":
         return "write {random: 1}"
+    if hint := _share_hint(word, len({*setting.nodes} - {*setting.clients})):
+        return hint
     if (node := word.removesuffix(SUFFIX)) != word and node in setting.nodes:
         return (
             f"a twin cannot be targeted separately: network faults on {node} affect both copies, "
@@ -219,6 +221,17 @@ def _target_syntax_hint(word: str, setting: PlanScope) -> str:
     if (span := corrected_range(word)) and {*setting.nodes}.issuperset(parse_node_list(span)):
         choices.append(f"{span} for a range of nodes")
     return f"write {', or '.join(choices)}" if choices else ""
+
+
+def _share_hint(word: str, total: int) -> str:
+    """Show a share of the nodes, such as ``30%`` or ``majority``, as a number of random nodes."""
+    counts = {"majority": total // 2 + 1, "minority": (total - 1) // 2, "half": total // 2}
+    if percent := re.fullmatch(r"(\d{1,9}(?:\.\d+)?) ?%", word):
+        counts[word] = round(float(percent[1]) * total / 100)
+    if word not in counts:
+        return ""
+    count = min(max(counts[word], 1), total)
+    return f"write {{random: {count}}} for {count} of the {total} nodes, or list the nodes"
 
 
 def _parse_mapping_target(key: str, name: object, setting: PlanScope) -> Target:

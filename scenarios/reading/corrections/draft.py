@@ -8,7 +8,7 @@ from copy import deepcopy
 from typing import Any, NamedTuple
 
 from splitbrain.scenarios.process.node_kinds import Kinds, parse_kinds
-from splitbrain.sim.validation import FieldError, Path
+from splitbrain.sim.validation import FieldError, Path, format_field_path
 
 
 class Item(NamedTuple):
@@ -90,12 +90,16 @@ class Draft:
         A ``remark`` on the whole scenario follows the last line that is shown.
         """
         last_shown = next((one.error for one in reversed(self.corrections) if one.shown), None)
-        invalid = {error.path[:end] for error in remaining for end in range(len(error.path) + 1)}
+        invalid: dict[Path, list[Path]] = {}  # the paths of the errors at or below each path
+        for error in remaining:
+            for end in range(len(error.path) + 1):
+                invalid.setdefault(error.path[:end], []).append(error.path)
         errors = []
         for error, shown in self.corrections:
             hint = error.hint
-            if not invalid.isdisjoint(shown):
-                hint += ", and correct its other errors"
+            if paths := [path for line in shown for path in invalid.get(line, ())]:
+                places = dict.fromkeys(format_field_path(self.origin_of(path)) for path in paths)
+                hint += f"; this line still has errors (see {', '.join(places)})"
             if remark and error is last_shown:
                 hint += f"; {remark}"
             errors.append(FieldError(error.given, error.allowed, path=error.path, hint=hint))

@@ -20,6 +20,7 @@ from splitbrain.scenarios.reading.corrections.settings import (
 )
 from splitbrain.scenarios.reading.corrections.spelling import words_of
 from splitbrain.scenarios.reading.scenario import KEYS
+from splitbrain.scenarios.reading.schema import Schema, schema
 
 
 def nearest_place_hint(draft: Draft, item: Item) -> str:
@@ -38,13 +39,18 @@ def nearest_place_hint(draft: Draft, item: Item) -> str:
 
 
 def no_place_hint(draft: Draft, item: Item, *, lists_settings: bool) -> str:
-    """Say that no section has a key, and what the protocol offers. Return "" if that is unknown."""
+    """Say which sections have a key, or else what the protocol offers. Return "" if unknown."""
+    sections = _sections_with(item.key)
+    owners = " and ".join(f"`{section}`" for section in sections)
+    hints = [f"this is a key of {owners}" if sections else "no section has this key"]
+    # A key of `traffic` has been moved there if it could be, so the protocol's keys may help more.
+    if sections and sections != ["traffic"]:
+        return hints[0]
     kinds = draft.kinds
     if kinds is None or kinds.named or has_custom_parser(kinds.each[0].protocol):
         return ""
     protocol = kinds.each[0].protocol
     names = parameter_names(protocol)
-    hints = ["no section has this key"]
     if similar := [name for name in names if {*words_of(item.key)} & {*words_of(name)}]:
         hints.append(f"`parameters` has {' and '.join(similar)}")
     elif lists_settings and names:
@@ -58,6 +64,18 @@ def no_place_hint(draft: Draft, item: Item, *, lists_settings: bool) -> str:
     if draft.data.keys().isdisjoint(("traffic", "workload")):
         hints.append(_activity_hint(draft, kinds))
     return "; ".join(filter(None, hints))
+
+
+def _sections_with(key: str) -> list[str]:
+    """Return the sections that have a key, according to the JSON Schema."""
+    root = schema()
+
+    def has_key(form: Schema) -> bool:
+        if "$ref" in form:
+            return has_key(root["$defs"][form["$ref"].rpartition("/")[2]])
+        return key in form.get("properties", ()) or any(map(has_key, form.get("anyOf", ())))
+
+    return [section for section, form in root["properties"].items() if has_key(form)]
 
 
 def _activity_hint(draft: Draft, kinds: Kinds) -> str:

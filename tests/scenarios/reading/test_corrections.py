@@ -409,3 +409,23 @@ def test_an_override_below_auto_checks_shows_the_list_to_set():
     value = re.search("--set 'checks=(.*?)'", raised.value.problems[0].hint)[1]
     (check,) = scenario_of(raw, {"checks": yaml(value)}).checks
     assert (check.id, check.parameters["bound_us"]) == ("eventually-perfect", 1_000_000)
+
+
+@pytest.mark.parametrize(
+    ("key", "section"), [("regions", "topology"), ("max_down", "nemesis"), ("shed", "inbox")]
+)
+def test_a_key_of_another_section_is_sent_to_that_section(key, section):
+    (problem,) = problems_of({**BASE, key: 2})
+    assert problem.hint == f"this is a key of `{section}`"
+
+
+def test_a_rule_with_a_check_of_its_own_is_sent_to_that_check_first():
+    (problem,) = problems_of({**BASE, "checks": ["election-safety"]})
+    assert problem.hint.startswith("did you mean 'one-leader-per-term' or 'replicated-log'?")
+
+
+def test_a_shown_line_names_the_errors_that_it_still_has():
+    line, _ = problems_of({**BASE, "workload": {"reads": "50%", "keys": 3}})
+    assert line.hint.endswith("; this line still has errors (see workload.reads)")
+    (line,) = problems_of({**BASE, "workload": {"keys": 3}})
+    assert shown(line) == "traffic: {keys: 3}" and "errors" not in line.hint

@@ -54,3 +54,13 @@ def test_clients_are_valid_only_as_message_endpoints() -> None:
     found = mistakes("{at: 5s, crash: c1}", "{at: 5s, partition: [[c3]]}", clients=("c1", "c2"))
     assert "given 'c1', allowed: a node, a role or all" in found[0, "crash"]
     assert "n5, c1, c2" in found[1, "partition", 0, 0]
+
+
+@pytest.mark.parametrize("kind", ["crash", "pause"])
+@pytest.mark.parametrize(
+    ("share", "count"), [("30%", 9), ("1%", 1), ("majority", 16), ("minority", 14), ("half", 15)]
+)
+def test_a_share_of_the_nodes_is_shown_as_a_random_count(kind, share, count):
+    nodes = tuple(f"n{number}" for number in range(1, 31))
+    found = mistakes(f"{{at: 5s, {kind}: {share}}}", nodes=nodes, clients=("c1", "c2"))
+    assert f"; write {{random: {count}}} for {count} of the 30 nodes" in found[0, kind]
