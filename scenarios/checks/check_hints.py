@@ -6,7 +6,6 @@ import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import TypeGuard
 
 from splitbrain.scenarios.checks.activity_hints import activity_line, core_of_kinds
 from splitbrain.scenarios.checks.bound_hints import bound_origin, with_bound_key
@@ -149,7 +148,9 @@ class CheckHints:
     def _suggestion(self, name: str, given: object) -> str:
         """Name the checks that may be meant, with the entries to write if they take parameters."""
         if "atomic-commit" in self._suitable and _TERMINATION.search(name.lower()):
-            parameters = {**given} if _takes("atomic-commit", given) else {}
+            parameters: dict[str, object] = {}
+            if isinstance(given, Mapping) and _takes("atomic-commit", given):
+                parameters.update(given)
             parameters.setdefault("may_block", "never")
             entry = _entry_hint("atomic-commit", parameters, needs_bound=True)
             return (
@@ -195,7 +196,7 @@ class CheckHints:
         ]
 
 
-def _takes(check: str, given: object) -> TypeGuard[Mapping[str, object]]:
+def _takes(check: str, given: object) -> bool:
     """Return whether a bundled check has all the given parameters."""
     if check not in BUNDLED_CHECKS or not isinstance(given, Mapping):
         return False

@@ -165,14 +165,14 @@ def _draw_decisions(
         return [*axes.plot(x, y, marker, zorder=3, **look)]
 
     if as_ticks:  # commits above the bars of doubt, and aborts below
-        tick = {"ms": 5 * font_scale(), "mew": 1}
+        tick: dict[str, Any] = {"ms": 5 * font_scale(), "mew": 1}
         return [
             *mark(by_act["commit"], "|", -0.27, color=COLOURS[2], label="commit", **tick),
             *mark(by_act["abort"], "|", 0.27, color=VIOLATION_COLOUR, label="abort", **tick),
         ]
-    diamond = {"mec": VIOLATION_COLOUR, "mew": 1.2, "ms": 9 * font_scale()}
+    diamond: dict[str, Any] = {"mec": VIOLATION_COLOUR, "mew": 1.2, "ms": 9 * font_scale()}
     lines = mark(by_act["no"], "D", color=paper(), label="votes no", **diamond)
-    look = {"mec": "white", "mew": 0.5, "ms": 7 * font_scale()}
+    look: dict[str, Any] = {"mec": "white", "mew": 0.5, "ms": 7 * font_scale()}
     for act, (marker, colour) in _DECISIONS.items():
         lines += mark(by_act[act], marker, color=colour, label=act, **look)
     return lines
