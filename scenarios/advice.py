@@ -6,6 +6,7 @@ from contextlib import suppress
 
 from splitbrain.scenarios.checks.checker_inputs import only_spreads_data
 from splitbrain.scenarios.checks.contracts import DETECTOR
+from splitbrain.scenarios.checks.deadline_advice import round_up
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.completion.activity import activity_for, lacks_activity, needed_parameters
 from splitbrain.scenarios.completion.conditions import conditions_of
@@ -13,7 +14,9 @@ from splitbrain.scenarios.completion.guarantees import guarantees_of
 from splitbrain.scenarios.completion.short_scenarios import read_short
 from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.process.core_protocols import GOSSIP_HEARTBEAT, CoreProtocol, core_of
+from splitbrain.scenarios.reading.scenario import read_scenario
 from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.sim.units import format_duration
 from splitbrain.sim.validation import FieldError, format_flow
 
 
@@ -24,6 +27,8 @@ def advice_for(run: RunResult) -> list[str]:
     ``checks: auto`` left out has its reason.
     """
     scenario = run.scenario
+    if scenario.protocol == GOSSIP_HEARTBEAT.name and not run.checks:
+        return _gossip_detector_checks(scenario)
     core = None if scenario.kinds.named else core_of(scenario.right.classes[0])
     has_auto_checks = scenario.completion and scenario.completion.written.get("checks") == AUTO
     if core is None or has_auto_checks or run.verdict.verdict != "unknown":
@@ -34,7 +39,9 @@ def advice_for(run: RunResult) -> list[str]:
         return []
     is_idle = lacks_activity(scenario.raw, core)
     if is_idle and _wants_gossip_detector(scenario):
-        return [f"protocol: {GOSSIP_HEARTBEAT.name}"]
+        # The bounds that were written for `gossip` may be far too short for that protocol.
+        detector = read_scenario({**scenario.raw, "protocol": GOSSIP_HEARTBEAT.name, "checks": []})
+        return [f"protocol: {GOSSIP_HEARTBEAT.name}", *_gossip_detector_checks(detector)]
     if not _has_suitable_check(scenario, core):
         return _auto_checks(scenario)
     if not is_idle:
@@ -61,6 +68,26 @@ def _wants_gossip_detector(scenario: Scenario) -> bool:
     """Return whether a scenario of ``gossip`` has a detector's checks, and nothing about rumors."""
     has_detector_check = any(CHECKS[spec.id].contract is DETECTOR for spec in scenario.checks)
     return has_detector_check and only_spreads_data(scenario) and not scenario.parameters
+
+
+def _gossip_detector_checks(scenario: Scenario) -> list[str]:
+    """Return a check for ``gossip-heartbeat`` and its duration, if its own timeout is adequate.
+
+    The default timeout leaves a counter the time to reach every member. So the last counter of a
+    crashed member spreads within one timeout, and its crash is detected within another.
+    """
+    conditions = conditions_of(scenario)
+    process = scenario.maker()(scenario.nodes[0])
+    is_slow = conditions.network.slowest_us > process.interval_us
+    is_disturbed = conditions.unmodelled or conditions.endless or conditions.lossy
+    if "detectors" in scenario.parameters or is_slow or is_disturbed:
+        return []
+    ((name, _),) = process.detectors
+    bound_us = round_up(2 * process.first_heartbeat_timeout_us(name), digits=2)
+    lines = [f"checks: [eventually-perfect: {{bound: {format_duration(bound_us)}}}]"]
+    if (due_us := conditions.faults_end_us + bound_us) >= scenario.duration_us:
+        lines.append(f"duration: {format_duration(round_up(due_us, digits=2))}")
+    return lines
 
 
 def _has_suitable_check(scenario: Scenario, core: CoreProtocol) -> bool:

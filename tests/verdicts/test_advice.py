@@ -175,3 +175,15 @@ def test_suggested_sections_cure_a_short_run(protocol, checks, faults):
     if not cured.passed:  # a detector and gossip need more than 3 s
         cured = run_of({**raw, "checks": "auto"}, advised_settings(cured))
     assert cured.passed, cured.verdict.why
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("nodes", [3, 12])
+def test_advised_bound_of_gossip_heartbeat_follows_its_interval(nodes):
+    faults = [{"at": "5s", "for": "40s", "partition": "halves"}, {"at": "50s", "crash": "n2"}]
+    raw = {"protocol": "gossip-heartbeat", "nodes": nodes, "duration": "60s", "faults": faults}
+    for interval in ("300ms", "4s"):
+        timed = {**raw, "parameters": {"interval": interval}}
+        sections = read_yaml("\n".join(advice_for(run_of(timed))).encode()).value
+        assert run_of({**timed, **sections}).passed
+    assert not advice_for(run_of({**raw, "link": {"loss": "30%"}}))
