@@ -44,7 +44,7 @@ def test_widening_reaches_the_same_states_as_an_unbounded_search() -> None:
     """Each node of this model fires at most two timers."""
     found = explore_with_growing_bounds(two_phase(2, network="multiset"), time_s=60)
     assert (found.verdict.verdict, found.exhausted) == ("ok", True)
-    assert found.notes[0].startswith("with timeouts 0: 1 states, every state")
+    assert found.notes[0].startswith("with timeouts 0: 1 state, every state")
 
 
 def test_widening_stops_at_the_first_violation() -> None:

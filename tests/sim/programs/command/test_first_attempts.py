@@ -156,8 +156,7 @@ def test_finished_client_is_no_crash_for_detectors_or_recovery(project):
 def test_report_spells_out_the_rules_of_atomic_commit(project):
     result = run(project, STUCK, {"decisions": "tx"}, ["atomic-commit"])
     assert "AC3 (a node decides commit only if all" in " ".join(_skipped(result))
-    [line] = _not_tested(result)
-    assert line.endswith("“no node reverses its decision”, since it had no repeated decisions")
+    assert not [*_not_tested(result)]  # a rule that did not apply is left to --verbose
 
 
 @pytest.mark.slow
