@@ -52,6 +52,15 @@ def test_text_and_html_have_the_table_and_the_faults(result):
     assert "\n" not in repr(result)
 
 
+def test_text_says_why_the_sweep_is_unknown_although_each_run_is_ok(result):
+    restarts = [{"at": "4500ms", "for": "1s", "crash": "n3"}]  # completeness is not tested
+    scenario = HEARTBEAT | {"faults": restarts, "checks": [{"eventually-perfect": {"bound": "3s"}}]}
+    untested = sb.sweep(scenario, {"timeout": ["2s"]}, seeds=1)
+    assert ([row["verdict"] for row in untested], untested.verdict.verdict) == (["ok"], "unknown")
+    assert "each run is ok by itself" in str(untested)
+    assert "each run is ok by itself" not in str(result)
+
+
 def test_a_path_in_microseconds_becomes_a_column_in_seconds():
     (record,) = sb.sweep(HEARTBEAT, {}, seeds=1, metrics="qos.t_d")
     assert record["qos.t_d_s"] == record["detection_time_s"] == 2.51

@@ -108,6 +108,7 @@ def test_false_suspicion_has_its_gap_its_timeout_and_their_reason(fault, reason,
     run = run_of(HEARTBEATS, faults=faults, checks=["strong-accuracy"])
     (cause,) = explain(run).causes
     assert (cause.reason, cause.gap_us, cause.timeout_us) == (reason, gap_us, 2_500_000)
+    assert cause.text.startswith("n2 had heard nothing from n1 for 2.50s,")  # not the whole gap
 
 
 DELAY = {"link": {"from": "n1", "to": "n2"}, "both": False, "delay": "2s"}

@@ -38,6 +38,12 @@ def measured_detectors(rng):
     return end_ms, scenario | {"metrics": ["qos"]}
 
 
+def clock_ahead(rng):
+    parameters = {"detectors": {"nfd-s": {"eta": "1s", "delta": "1s"}}}
+    scenario = {"protocol": "heartbeat", "nodes": 3, "parameters": parameters, "faults": []}
+    return 5000, scenario | {"clocks": {"n2": {"offset": f"{rng.randint(4, 9)}s"}}}
+
+
 def isolated_leader(rng):
     faults = [{"at": "1s", "for": "1s", "partition": {"isolate": "leader"}}]
     return 2500, {"protocol": "raft", "nodes": rng.choice([3, 4, 5]), "faults": faults}
@@ -157,7 +163,7 @@ SEEDS = {raft: 11, detectors: 8, gossiped_heartbeats: 3, gossip: 10, commit: 40}
 SEEDS |= {unequal_stale_logs: 2, three_nodes_cut_off: 1}  # for sentences that are rare at random
 SEEDS |= {slow_server: 2, sparse_client: 1, clients_cut_off: 6, overload: 2, short_partition: 2}
 SEEDS |= {old_entry_on_a_majority: 1, no_vote_before_a_crash: 1, stale_candidate: 2}
-SEEDS |= {measured_detectors: 4, isolated_leader: 2, no_vote_that_nobody_counts: 1}
+SEEDS |= {measured_detectors: 4, isolated_leader: 2, no_vote_that_nobody_counts: 1, clock_ahead: 1}
 
 
 def check_families(seeds_of):

@@ -184,6 +184,25 @@ def test_initial_suspicion_and_its_end_are_not_told():
     assert texts(later) == ["n1 wrongly suspects n2 until the end"]
 
 
+def test_initial_suspicion_that_is_never_lifted_is_in_the_timeline_but_not_foretold():
+    script = [(0, "n1", Suspect("d", peer)) for peer in ("n2", "n3")]
+    script.append((10, "n1", Trust("d", "n2")))
+    run = run_script(script)
+    assert texts(run) == ["n1 suspects n3 from startup until the end"]
+    assert narration.narrate(record_run(run)) == []
+    crashed = run_script(script, faults=[{"at": "2s", "crash": "n1"}])
+    assert texts(crashed, "suspicion") == ["n1 suspects n3 from startup for 2s"]
+
+
+def test_line_says_whose_suspicion_ended_and_whose_did_not():
+    script = [(500, node, Suspect("d", "n2")) for node in ("n1", "n3")]
+    script.append((2000, "n3", Trust("d", "n2")))
+    assert texts(run_script(script)) == [
+        "n3 wrongly suspects n2 for 1.50s; n1 wrongly suspects n2 until the end"
+    ]
+    assert texts(run_script(script, metrics=["qos"])) == ["n1, n3 wrongly suspect n2"]
+
+
 class Detector(Enum):
     HASTY = 1
     CALM = 2

@@ -58,6 +58,8 @@ def overall_doubt(summary: Mapping[str, Any]) -> Iterator[str]:
     is_said = any(is_repetition(reason["why"], why) for reason in summary.get("unknown", ()))
     if summary["verdict"] == "unknown" and counts["ok"] and not is_said:
         yield ""
+        if counts["ok"] == sum(counts.values()):
+            yield "each run is ok by itself, but an overall ok also needs the runs to test enough"
         yield f"{coloured('unknown')}: {summary['why']}"
     yield from note_lines(summary)
 

@@ -126,8 +126,7 @@ def check_relayed_gap(run, whole, match, timeout_us):
     starts = [event for event in run.of_kind("start") if event["node"] == node]
     news = sorted(news_of(whole, node, peer) + starts, key=lambda event: event["id"])
     *_, last = (event for event in news if event["id"] < step["id"])
-    closed_us = next((event["t"] for event in news if event["id"] > step["id"]), whole.now)
-    assert last.get("src") == relay and is_span(gap, [closed_us - last["t"]])
+    assert last.get("src") == relay and is_span(gap, [step["t"] - last["t"]])
     assert is_span(timeout, [timeout_us])
     arrived = [one for one in sent(run, (peer, node)) if fate_of(one) == "arrived"]
     if ignored := [one for one in arrived if last["id"] < one[3]["id"] < step["id"]]:
@@ -178,14 +177,14 @@ def check_majority(run, text, since_us):
 
 
 def check_gap(run, whole, text, timeout_us):
-    pattern = rf"(\w+) heard nothing from (\w+) for ({TIME}) in all"
+    pattern = rf"(\w+) had heard nothing from (\w+) for ({TIME})"
     pattern += rf"(?:, and its timeout was ({TIME}))?; (.*)"
     node, peer, gap, timeout, why = re.fullmatch(pattern, text).groups()
     step = run.observed("Suspect", node=node, peer=peer, t=run.now)[0]["step"]
     own = [e for e in whole.events if e["node"] == node and e["kind"] in ("message", "start")]
     heard = [e for e in own if e["id"] < step["id"] and e.get("src", peer) == peer][-1]
     later = [e["t"] for e in own if e["id"] > step["id"] and e.get("src") == peer]
-    assert is_span(gap, [(later or [whole.now])[0] - heard["t"]])
+    assert is_span(gap, [step["t"] - heard["t"]])
     assert (
         heard["kind"] == "start" or not (timeout and timeout_us) or is_span(timeout, [timeout_us])
     )
@@ -290,7 +289,7 @@ def check_cause(run, whole, text, tx=None, timeout_us=None, invoked_us=None):
         assert rest == " and did not renew the timer" and accepted[-1] < arrived[-1][3]["t"]
         assert is_span(gap, [run.now - accepted[-1]])
         return "gap", "ignored", True
-    pattern = rf"(\w+) accepted no news of (\w+) for ({TIME}) in all"
+    pattern = rf"(\w+) had accepted no news of (\w+) for ({TIME})"
     pattern += rf"(?: \(the last came from (\w+)\))?, and its timeout was ({TIME})(?:; (.*))?"
     if match := re.fullmatch(pattern, text):
         return "gap", check_relayed_gap(run, whole, match, timeout_us), True

@@ -69,6 +69,16 @@ def suspicion_after_a_partition(run, line, pairs, order):
     assert {*(order or "").split(", then ")} <= {"", *(row["detector"] for row in rows)}
 
 
+@sentence(rf"([^;]* suspects? [^;]*) from startup until the end{_ORDER}")
+def initial_suspicion(run, line, pairs, order):
+    rows = check_pairs(pairs, suspicions(run, line, False))
+    check_order(order, rows)
+    for row in rows:
+        assert row["step"]["kind"] == "start"
+        trusts = run.observed("Trust", **{key: row[key] for key in ("node", "peer", "detector")})
+        assert all(trust["t"] < row["t"] for trust in trusts)
+
+
 @sentence(r"the partition is noticed within ([^;]*)")
 def partition_by_detector(run, line, clauses):
     rows = [s for s in suspicions(run, line, False) if s not in mistakes(run, line)]

@@ -21,7 +21,8 @@ class Cause(Struct, frozen=True, omit_defaults=True):
         peer: The node that it waited for, suspected or refused; empty if any node would do.
         event: The trace event that shows the reason.
         gap_us: For a false suspicion, the gap between heartbeats, direct or relayed. One that the
-            run does not close counts until its end.
+            run does not close counts until its end. ``text`` gives only the part before the
+            suspicion.
         timeout_us: The timeout that ran out then, if a timer for that peer shows it.
         key: For a vote of no, the key that was locked.
         holder: The id of the transaction that held the lock, such as ``n1.1.3``.

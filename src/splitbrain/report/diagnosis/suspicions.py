@@ -55,7 +55,8 @@ def explain_suspicion(
         return None
     if any(event["t"] < next_heard_us and _trusts_again(event, peer) for event in later):
         return None  # news has come by another way, so the direct link explains nothing
-    text = f"{node} heard nothing from {peer} for {duration(gap_us)} in all"
+    # The rest of the gap came after the suspicion, and so cannot have caused it.
+    text = f"{node} had heard nothing from {peer} for {duration(step['t'] - heard['t'])}"
     return _false_suspicion(node, peer, text, finding, gap_us, timeout_us)
 
 
@@ -104,7 +105,7 @@ def _explain_relayed_gap(
     gap_us = next_news_us - heard["t"]
     if gap_us < timeout_us:  # the timer ran fast
         return None
-    text = f"{node} accepted no news of {peer} for {duration(gap_us)} in all"
+    text = f"{node} had accepted no news of {peer} for {duration(step['t'] - heard['t'])}"
     if "src" in heard:
         text += f" (the last came from {heard['src']})"
     finding = (

@@ -33,7 +33,7 @@ from splitbrain.report.run_timeline import (
     progress,
     suspicions,
 )
-from splitbrain.report.run_timeline.facts import Fact, group_by, nodes_of
+from splitbrain.report.run_timeline.facts import Fact, first_fitting, group_by, nodes_of
 from splitbrain.report.run_timeline.faults import (
     RoleAt,
     fault_facts,
@@ -127,8 +127,19 @@ def _timeline(record: RunRecord, violation: Entry | None, max_lines: int) -> Tim
 def _entry_of(facts: Sequence[Fact]) -> Entry:
     first = facts[0]
     causes = tuple(cause for fact in facts for cause in fact.causes)[:MAX_LINES]
-    text = first.describe(facts)
+    text = _describe_line(facts)
     return Entry(first.at_us, _last_us(facts), first.kind, text, nodes_of(facts), causes)
+
+
+def _describe_line(facts: Sequence[Fact]) -> str:
+    """Give the periods that never ended a clause of their own, if the line has room for it."""
+    describe = facts[0].describe
+    # Failed elections are only counted, and outages already have a clause for each set of clients.
+    if facts[0].kind in ("election", "outage"):
+        return describe(facts)
+    parts = group_by(facts, lambda fact: fact.is_period and fact.until_us is None)
+    text = "; ".join(describe(parts[is_open]) for is_open in sorted(parts))
+    return first_fitting(text, describe(facts)) if len(parts) > 1 else text
 
 
 def _last_us(facts: Sequence[Fact]) -> int:
@@ -174,7 +185,11 @@ def read_facts(
     # A report prints the metrics below the timeline. A page that plays a run does not.
     metrics = () if is_detailed else record.scenario.get("metrics") or ()
     has_qos_table = "qos" in metrics
-    suspected = [*suspicions.suspicion_facts(record, stops, counts_mistakes=not has_qos_table)]
+    suspected = [
+        *suspicions.suspicion_facts(
+            record, stops, counts_mistakes=not has_qos_table, is_detailed=is_detailed
+        )
+    ]
     has_begun_transaction = bool(transactions.found)
     has_transactions = has_begun_transaction or record.facts.has_pending_transaction
     are_operations_covered = bool(spread) or has_begun_transaction

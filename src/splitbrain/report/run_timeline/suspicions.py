@@ -57,13 +57,20 @@ def find_detectors(record: RunRecord) -> tuple[str, ...]:
 
 
 def suspicion_facts(
-    record: RunRecord, stops: Sequence[Stop], *, counts_mistakes: bool = True
+    record: RunRecord,
+    stops: Sequence[Stop],
+    *,
+    counts_mistakes: bool = True,
+    is_detailed: bool = False,
 ) -> Iterator[Fact]:
     """Yield suspicions, forgotten peers, and returns of trust in nodes that were down or apart.
 
-    A suspicion of a live peer is omitted if it begins as the node boots, or before the peer's first
-    boot, because it is only the detector's initial state. Unless ``counts_mistakes``, the lines
-    say who is wrongly suspected and by which detectors, but not how often or for how long.
+    A suspicion of a live peer that begins as the node boots, or before the peer's first boot, is
+    the detector's initial state and no mistake. It is omitted if trust follows. With
+    ``is_detailed`` it is always omitted, because a page that plays the run cannot know that yet.
+
+    Unless ``counts_mistakes``, the lines say who is wrongly suspected and by which detectors, but
+    not how often or for how long.
     """
     reader = _SuspicionReader(record, stops, counts_mistakes)
     placed: list[tuple[int, Fact]] = []  # each with its position in the stream
@@ -73,6 +80,8 @@ def suspicion_facts(
         if documented_kind(seen, ["Forgot"]):
             fact = Fact(at, "suspicion", _describe_forgetting, (node,), seen.peer, is_minor=True)
             placed.append((position, fact))
+    if is_detailed:
+        placed = [(place, fact) for place, fact in placed if fact.describe is not _describe_initial]
     absences = _find_absences(record)
     return (
         fact
@@ -150,7 +159,7 @@ class _SuspicionReader:
         return crash_us if suspicion.until_us is None or crash_us <= suspicion.until_us else None
 
     def _classify(self, suspicion: Suspicion) -> Fact | None:
-        """Return the fact of a suspicion's start, or None for a detector's initial state."""
+        """Return the fact of a suspicion's start, or None for an initial one that is lifted."""
         name, node, peer = suspicion.pair
         at_us = suspicion.suspect.at_us
         boots = self._record.boots
@@ -165,14 +174,16 @@ class _SuspicionReader:
             fact.describe = _describe_down if is_first else _describe_down_again
             return fact
         if at_us in boots.get(node, ()) or at_us < min(boots.get(peer, ()), default=0):
-            return None
+            fact.describe = _describe_initial
+            fact.is_period = True
+            return fact if suspicion.trust is None else None
         if cut := self._separations.find(suspicion.suspect.event, at_us, node, peer):
             has_healed = not cut.is_in_force(at_us)
             fact.describe = _describe_after_partition if has_healed else _describe_apart
             fact.data = at_us - cut.began_us
         else:
             slow = [party for party in (node, peer) if is_slowed(self._record.faults, party, at_us)]
-            fact.is_period = not self._detectors
+            fact.is_period = self._counts_mistakes and not self._detectors
             fact.data = _Mistake(self._detectors, self._faultless, slow, self._counts_mistakes)
         if detector in self._faultless:
             self._faultless.remove(detector)  # earlier facts share the list
@@ -298,6 +309,10 @@ def _describe_down(facts: Sequence[Fact]) -> str:
 
 def _describe_down_again(facts: Sequence[Fact]) -> str:
     return _describe(" once more", facts, by_name=True)
+
+
+def _describe_initial(facts: Sequence[Fact]) -> str:
+    return _describe(f" from startup{format_lengths(facts)}", facts, by_name=True)
 
 
 def _describe_apart(facts: Sequence[Fact]) -> str:
