@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import sys
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import replace
 from hashlib import sha256
@@ -250,10 +250,16 @@ class _InconclusiveRun(LazyRun):
         return super().__getattribute__(name)
 
     def __repr__(self) -> str:
+        return self._format_unhandled(super().__repr__)
+
+    def __str__(self) -> str:
+        return self._format_unhandled(super().__str__)
+
+    def _format_unhandled(self, format_run: Callable[[], str]) -> str:
         # The text includes the verdict, but a test that prints it has not handled it.
         tally = self._tally
         before = tally.conclusive, tally.handled
-        text = super().__repr__()
+        text = format_run()
         tally.conclusive, tally.handled = before
         return text
 
