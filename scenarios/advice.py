@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-from contextlib import suppress
-
 from splitbrain.scenarios.checks.checker_inputs import only_spreads_data
 from splitbrain.scenarios.checks.contracts import DETECTOR
-from splitbrain.scenarios.checks.deadline_advice import round_up
+from splitbrain.scenarios.checks.deadline_advice import deadline_us, round_up
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.completion.activity import activity_for, lacks_activity, needed_parameters
 from splitbrain.scenarios.completion.conditions import conditions_of
@@ -53,15 +51,21 @@ def advice_for(run: RunResult) -> list[str]:
 
 
 def _auto_checks(scenario: Scenario) -> list[str]:
-    """Return the line ``checks: auto``, and the reason if it would leave out every guarantee."""
-    lines = [f"checks: {AUTO}"]
-    with suppress(FieldError):  # a scenario that was changed in Python may not load again
-        advised = read_short({**scenario.written, "checks": AUTO}, scenario.source)
-        if advised.completion is not None and not advised.checks:
-            lines.append(
-                f"# That alone checks nothing, because {advised.completion.omitted[0].why}"
-            )
-    return lines
+    """Return the line ``checks: auto``, and what else it takes if that alone gives no verdict."""
+    line = f"checks: {AUTO}"
+    written = {**scenario.written, "checks": AUTO}
+    try:
+        advised = read_short(written, scenario.source)
+    except FieldError:  # a scenario that was changed in Python may not load again
+        return [line]
+    if advised.completion is not None and not advised.checks:
+        return [line, f"# That alone checks nothing, because {advised.completion.omitted[0].why}"]
+    faults_end_us = conditions_of(advised).faults_end_us
+    bounded = [spec for spec in advised.checks if "bound_us" in spec.parameters]
+    due_us = max((deadline_us(advised, spec, faults_end_us) for spec in bounded), default=0)
+    if due_us >= advised.duration_us and advised.nemesis != AUTO:
+        return [line, f"duration: {format_duration(round_up(due_us, digits=2))}"]
+    return [line]
 
 
 def _wants_gossip_detector(scenario: Scenario) -> bool:

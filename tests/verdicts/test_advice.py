@@ -170,11 +170,9 @@ def test_commit_protocol_without_a_promise_is_told_to_make_one():
 )
 def test_suggested_sections_cure_a_short_run(protocol, checks, faults):
     raw = {"protocol": protocol, "nodes": 4, "duration": "3s", "faults": faults, "checks": checks}
-    assert advice_for(run_of(raw)) == ["checks: auto"]
-    cured = run_of({**raw, "checks": "auto"})
-    if not cured.passed:  # a detector and gossip need more than 3 s
-        cured = run_of({**raw, "checks": "auto"}, advised_settings(cured))
-    assert cured.passed, cured.verdict.why
+    sections = read_yaml("\n".join(advice_for(run_of(raw))).encode()).value
+    cured = run_of({**raw, **sections})
+    assert sections["checks"] == "auto" and cured.passed, (sections, cured.verdict.why)
 
 
 @pytest.mark.slow
