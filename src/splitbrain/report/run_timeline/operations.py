@@ -92,7 +92,7 @@ def operation_facts(
                 "operation",
                 _describe_operations,
                 (operation.node,),
-                f"{_describe_subject(operation, servers)} ",
+                f"{_describe_subject(operation, servers, is_detailed)} ",
                 key=operation.id,
                 until_us=completed_us,
                 label=label,
@@ -158,9 +158,12 @@ def _describe_outcome(
     return label, text
 
 
-def _describe_subject(operation: OperationRecord, servers: _Servers) -> str:
-    _, call = format_call(operation.call)
-    subject = f"{shorten(call)} at {operation.node}"
+def _describe_subject(operation: OperationRecord, servers: _Servers, is_detailed: bool) -> str:
+    name, call = format_call(operation.call)
+    shown = shorten(call)
+    if is_detailed and shown != call:  # a page cuts off no text, and shows a value on a click
+        shown = name
+    subject = f"{shown} at {operation.node}"
     if operation.id in servers.asked_first:
         subject += f", first sent to {servers.asked_first[operation.id]},"
     return subject
