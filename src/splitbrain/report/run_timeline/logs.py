@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
-from statistics import median
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING
 
 from splitbrain._runtime.text import pluralize
 from splitbrain.protocols.contract import field_of
@@ -22,45 +20,13 @@ from splitbrain.report.run_timeline.facts import (
 from splitbrain.report.run_timeline.faults import Stop
 from splitbrain.report.run_timeline.membership import find_configurations
 from splitbrain.report.run_timeline.states import CANDIDATES, Overwrite
+from splitbrain.sim.check.commit_progress import CommitProgress
 
 if TYPE_CHECKING:
     from splitbrain.report.run_timeline.record import RunRecord
 
 _FAR_BEHIND = 10
-"""A member is far behind by this many entries, and this many times the usual time to commit."""
-
-
-class _Advance(NamedTuple):
-    """When the first node of a group committed up to an index."""
-
-    commit_index: int
-    at_us: int
-
-
-class _CommitProgress:
-    """How the nodes of one group have committed their log.
-
-    Attributes:
-        final_index: Each node's last commit index.
-        delays_us: For each commit but the first of its index, how long after the first it came.
-    """
-
-    def __init__(self) -> None:
-        self.final_index: dict[str, int] = {}
-        self.delays_us: list[int] = []
-        self._advances: list[_Advance] = []
-
-    def add(self, at_us: int, node: str, index: int) -> None:
-        highest = self._advances[-1].commit_index if self._advances else 0
-        if index > highest:
-            self._advances.append(_Advance(index, at_us))
-        elif index > 0:
-            self.delays_us.append(at_us - self.first_committed_us(index))
-        self.final_index[node] = index
-
-    def first_committed_us(self, index: int) -> int:
-        position = bisect_left(self._advances, (index, 0))
-        return self._advances[position].at_us
+"""A member is far behind if it has long lacked this many committed entries."""
 
 
 def overwrite_facts(record: RunRecord) -> Iterator[Fact]:
@@ -142,7 +108,7 @@ def lag_facts(record: RunRecord, stops: Sequence[Stop]) -> Iterator[Fact]:
     resumed_us = {stop.node: stop.until_us for stop in stops}
     down = {node for node, at_us in resumed_us.items() if at_us is None}
     live_members = _final_members(record) - down
-    progress_by_group: defaultdict[int, _CommitProgress] = defaultdict(_CommitProgress)
+    progress_by_group: defaultdict[int, CommitProgress] = defaultdict(CommitProgress)
     for at_us, node, index in record.states.commits:
         progress_by_group[record.group_of[node]].add(at_us, node, index)
     for group, progress in progress_by_group.items():
@@ -150,14 +116,15 @@ def lag_facts(record: RunRecord, stops: Sequence[Stop]) -> Iterator[Fact]:
             node for node in record.nodes if node in live_members and record.group_of[node] == group
         ]
         highest = max((progress.final_index.get(node, 0) for node in live), default=0)
-        patience_us = _FAR_BEHIND * median(progress.delays_us or [0])
+        long_lag_us = progress.long_lag_us()
         for node in live:
             index = progress.final_index.get(node, 0)
             if index < 0 or highest - index < _FAR_BEHIND:
                 continue
-            fell_behind_us = progress.first_committed_us(index + _FAR_BEHIND)
+            fell_behind_us = progress.history.reached_us(index + _FAR_BEHIND)
+            assert fell_behind_us is not None  # a live member has committed that index
             since_us = max(fell_behind_us, resumed_us.get(node) or 0)
-            if record.end_us - since_us > patience_us:
+            if record.end_us - since_us > long_lag_us:
                 yield Fact(record.end_us, "lag", _describe_lag, (node,), data=(index, highest))
                 yield from _compaction_facts(record, node, live)
 
