@@ -200,6 +200,34 @@ def test_uninterruptible_thread_kills_the_process(
     assert (done.returncode, says in done.stderr) == (code, True)
 
 
+RECORDS_IMPORTS = """
+import builtins, sys, threading, time
+from splitbrain._runtime import watchdog
+
+def recording_import(name, *arguments, original=builtins.__import__, **options):
+    print(threading.current_thread().name, "imports", name)
+    return original(name, *arguments, **options)
+
+builtins.__import__ = recording_import
+with watchdog.kill_on_hang(sys.stderr):  # makes the thread watch the memory too
+    try:
+        watchdog.call_with_timeout(0.01, lambda: time.sleep(60))
+    except watchdog.TimeUp:
+        print("interrupted")
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform != "linux", reason="memory is watched only there")
+def test_watchdog_thread_imports_nothing() -> None:
+    env = {**os.environ, "PYTHONPATH": f"{ROOT}/src"}
+    done = subprocess.run(
+        [sys.executable, "-c", RECORDS_IMPORTS], env=env, capture_output=True, text=True, check=True
+    )
+    assert "interrupted" in done.stdout
+    assert "watchdog imports" not in done.stdout
+
+
 def test_invalid_limits_are_rejected(monkeypatch: pytest.MonkeyPatch) -> None:
     set_limits(handler_s=3)
     assert handler_s() == 3

@@ -10,6 +10,9 @@ import os
 import sys
 from contextlib import suppress
 
+if sys.platform == "linux":
+    import resource
+
 POLL_S = 0.05
 """How often to call `exit_if_near`, so that a run cannot use up the reserve in between."""
 _MIB = 2**20
@@ -21,8 +24,6 @@ def address_space_limit() -> int | None:
     """Return the limit in bytes, or None if there is none or the platform is not Linux."""
     if sys.platform != "linux":
         return None
-    import resource
-
     limit = resource.getrlimit(resource.RLIMIT_AS)[0]
     return None if limit == resource.RLIM_INFINITY else limit
 

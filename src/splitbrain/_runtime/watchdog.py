@@ -3,6 +3,9 @@
 A background thread periodically samples the stacks of all threads, and raises :class:`Overrun` in
 any that stays in one step for longer than :func:`splitbrain._runtime.limits.handler_s`. This adds
 no overhead to the steps themselves. The same thread prints the `slow_run_notice`.
+
+That thread must import nothing, because the main thread may change ``sys.meta_path`` or
+``sys.modules`` at any moment, to load a user's code or to run a program.
 """
 
 from __future__ import annotations
@@ -22,6 +25,9 @@ from splitbrain._runtime import memory_limit
 from splitbrain._runtime.gc_tuning import call_without_gc
 from splitbrain._runtime.limits import HANDLER_S, handler_s
 from splitbrain._runtime.slow_run_notice import slow_run_notice
+
+with suppress(ImportError):  # a Python that was built without it can still run what does not hang
+    import ctypes
 
 F = TypeVar("F", bound=Callable[..., Any])
 T = TypeVar("T")
@@ -265,8 +271,6 @@ def _interrupt(deadline: _Deadline, thread: int, error: type[BaseException]) -> 
 
     If the thread ignores repeated interrupts and `kill_on_hang` was called, kill the process.
     """
-    import ctypes  # takes time, and is hardly ever needed
-
     if deadline.interrupts >= _MAX_INTERRUPTS and _mortal:
         os.kill(os.getpid(), signal.SIGPROF)
     deadline.interrupts += 1
