@@ -25,7 +25,7 @@ def stable_from(run: RunResult) -> int:
 
     A fault that disturbed no node does not count. If one is never over, this is the run's end.
     """
-    ends_us = (_over_or_end_us(run, record) for record in awaited_faults(run))
+    ends_us = (_over_or_end_us(run, record) for record in _deadline_faults(run))
     return max(max(ends_us, default=run.startup_us), scope_of(run.cluster).stable_us)
 
 
@@ -33,13 +33,31 @@ def disturbances(run: RunResult) -> list[Span]:
     """Return when each fault other than a crash or pause could affect the nodes."""
     return [
         (record.began_us, _over_or_end_us(run, record))
-        for record in awaited_faults(run)
+        for record in _deadline_faults(run)
         if record.fault.affects != "process"
     ]
 
 
 def _over_or_end_us(run: RunResult, record: FaultRecord) -> int:
-    return run.end_us if record.over_us is None else record.over_us
+    if record.over_us is None:
+        return run.end_us
+    if run.ignores_late_arrivals:
+        return record.over_us
+    return record.over_us + record.timers_late_us
+
+
+def _deadline_faults(run: RunResult) -> list[FaultRecord]:
+    """Return the awaited faults, less a ``reorder`` that met only FIFO links.
+
+    ``recovers`` still waits for such a fault, and not for late timers, because its deadline decides
+    how long a run is extended, and so which events a seed has.
+    """
+    return [record for record in awaited_faults(run) if not _is_idle_reordering(record)]
+
+
+def _is_idle_reordering(record: FaultRecord) -> bool:
+    reorders = isinstance(record.fault, f.Link) and record.fault.reorder > 0
+    return reorders and record.disturbed and not record.acted
 
 
 def awaited_faults(run: RunResult) -> list[FaultRecord]:
@@ -100,8 +118,8 @@ def evaluate_by_either_deadline(
 ) -> NamedResults:
     """Evaluate a check, and pass it also if it holds with deadlines from `written_end_us`.
 
-    A delayed message may excuse a miss. But a system that has met the earlier deadline needs no
-    excuse, and must not be inconclusive because the run ends before the later one.
+    A delayed message or a late timer may excuse a miss. But a system that has met the earlier
+    deadline needs no excuse, and must not be inconclusive if the run ends before the later one.
     """
     results = evaluate(run)
     if not any(_may_depend_on_deadline(result) for _, result in results):

@@ -2,18 +2,26 @@
 
 from __future__ import annotations
 
+from splitbrain.sim.cluster.late_timers import LateTimers
+
 _MILLION = 1_000_000
 
 
 class NodeClock:
     """A node's local clock in µs. Offsets change its reading; drift also affects timers."""
 
-    __slots__ = ("_local", "_true", "ppm")
+    __slots__ = ("_local", "_true", "late_timers", "ppm")
 
     def __init__(self, offset_us: int = 0, ppm: int = 0) -> None:
         self._true = 0
         self._local = offset_us
         self.ppm = ppm
+        self.late_timers = LateTimers()
+
+    @property
+    def rate(self) -> int:
+        """How many local µs pass in a second of global time."""
+        return _MILLION + self._clamped_drift_ppm()
 
     def to_local_time(self, true_us: int) -> int:
         """Return the local time at global time ``true_us``."""
@@ -24,7 +32,7 @@ class NodeClock:
         """Convert a duration from local to global time, rounding up."""
         if not self.ppm:
             return local_us
-        return -(-local_us * _MILLION // (_MILLION + self._clamped_drift_ppm()))
+        return -(-local_us * _MILLION // self.rate)
 
     def _clamped_drift_ppm(self) -> int:
         """Return the drift in ppm, clamped so that the clock always moves forward."""

@@ -123,6 +123,8 @@ class Node(NodeState):
     def _cancel_all_timers(self) -> None:
         for timer in self.timers.values():
             timer.due = -1  # marks it as cancelled
+            if self.clock is not None:
+                self.clock.late_timers.cancel(timer.value, self.cluster.engine.now)
         self.timers.clear()
 
     def _guest_even_before_boot(self) -> Guest | None:

@@ -23,6 +23,7 @@ def set_timer(node: NodeState, value: object, after_us: int) -> None:
     engine = node.cluster.engine
     if node.clock is not None:
         after_us = node.clock.to_global_delay(after_us)
+        node.clock.late_timers.cancel(value, engine.now)
     due = engine.now + after_us
     timer = node.timers.get(value)
     if timer is not None and timer.due != FIRING:
@@ -46,6 +47,8 @@ def cancel_timer(node: NodeState, value: object) -> None:
     timer = node.timers.pop(value, None)
     if timer is not None:
         timer.due = _CANCELLED
+        if node.clock is not None:
+            node.clock.late_timers.cancel(value, node.cluster.engine.now)
 
 
 def timers_by_deadline(node: NodeState, kind: str = "") -> list[TimerState]:
@@ -66,6 +69,8 @@ def fire_timer_early(node: NodeState, kind: str = "", skip: int = 0) -> bool:
         return False
     timer = selected[0]
     timer.due = _CANCELLED
+    if node.clock is not None:
+        node.clock.late_timers.cancel(timer.value, node.cluster.engine.now)
     replacement = node.timers[timer.value] = Timer(node, timer.value)
     replacement.cause = timer.cause
     node.cluster.engine.schedule_alarm(replacement, 0)

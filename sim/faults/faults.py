@@ -32,6 +32,8 @@ WithoutEnd = Literal["instant", "permanent", "background", "blocks"]
 * If a fault ``blocks``, as a partition does, no deadline ever starts.
 """
 
+DEFAULT_REORDER_US = 10_000
+
 
 @dataclass(frozen=True, slots=True)
 class Target:
@@ -486,7 +488,7 @@ class Link(Fault):
     corrupt: float = 0.0
     corrupt_mode: Literal["drop", "deliver"] = "drop"
     reorder: float = 0.0
-    reorder_us: int = 10_000
+    reorder_us: int = DEFAULT_REORDER_US
     duplicate_us: int = field(default=0, repr=False)  # `Fault.after` explains repr=False
 
     noun = "link fault"

@@ -18,7 +18,7 @@ from splitbrain.sim.cluster.network_rules import (
     Stage,
     Verdict,
 )
-from splitbrain.sim.faults.faults import Link, OneMessage
+from splitbrain.sim.faults.faults import DEFAULT_REORDER_US, Link, OneMessage
 
 Pairs = frozenset[tuple[NodeId, NodeId]]
 Groups = Sequence[Sequence[NodeId]]
@@ -45,7 +45,8 @@ class LinkRule(FaultRule):
     """A rule that affects whole links, where it may touch messages without changing anything.
 
     ``effective`` is true once it has changed something. Dropping a message to a crashed node does
-    not count, nor does an attempt to reorder a FIFO link.
+    not count. Nor does an attempt to reorder a FIFO link, unless a long ``reorder_by`` makes it a
+    delay in its own right.
     """
 
     effective = False
@@ -175,7 +176,10 @@ class LinkFaultRule(LinkRule):
         if changed is not None or after > 0:
             self.effective = True
         if fault.reorder and random() < fault.reorder:
-            self.effective = self.effective or not self.is_fifo(envelope.src, envelope.dst)
+            if fault.reorder_us > DEFAULT_REORDER_US or not self.is_fifo(
+                envelope.src, envelope.dst
+            ):
+                self.effective = True
             after += 1 + int(random() * fault.reorder_us)
         first = None
         if changed is not None:

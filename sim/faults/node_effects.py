@@ -328,9 +328,34 @@ class NodeEffects:
         exposed = sum(drift or self.cluster.nodes[node].spec.clock for node in hit)
         _record_affected_nodes(usage, hit, exposed if amount else 0)
 
+        if drift and amount < 0:
+            return self._end_of_slow_drift(usage, hit, amount)
+
         def stop(end: int) -> None:
             if not isinstance(fault, f.ClockStep):
                 self._change_clocks(hit, -amount, drift, end)
+
+        return stop
+
+    def _end_of_slow_drift(self, usage: Usage, nodes: list[NodeId], ppm: int) -> Undo:
+        """Return the function that ends a drift, and records the timers that keep its rate."""
+        due_at_start = {
+            node: {value: timer.due for value, timer in self.cluster.nodes[node].timers.items()}
+            for node in nodes
+        }
+
+        def stop(end: int) -> None:
+            for node in (self.cluster.nodes[n] for n in nodes if n in self.cluster.nodes):
+                clock = node.ensure_clock()
+                old_rate = clock.rate
+                self._change_clocks([node.id], -ppm, True, end)
+                usage.late_timers += tuple(
+                    clock.late_timers.speed_up(
+                        value, timer.due, self.cluster.now, old_rate=old_rate, new_rate=clock.rate
+                    )
+                    for value, timer in node.timers.items()
+                    if timer.due != due_at_start[node.id].get(value)
+                )
 
         return stop
 

@@ -8,6 +8,7 @@ from math import inf
 from typing import Any, TypeVar
 
 from splitbrain.protocols.values import NodeId
+from splitbrain.sim.cluster.late_timers import LateTimer
 from splitbrain.sim.faults import faults as f
 from splitbrain.sim.units import format_seconds
 
@@ -29,10 +30,11 @@ class Usage:
     ``is_injected`` marks a fault that was added during the run: by a SimPy process, or by a
     trigger that fires again, in which case ``is_repetition`` and ``first_repetition`` are set too.
 
-    Only the simulator knows the next three. ``receivers`` has the nodes that a network fault has
+    Only the simulator knows the next four. ``receivers`` has the nodes that a network fault has
     kept a message from, or has changed one for, each with the time at which that first happened.
     ``last_arrival_us`` is the latest time to which it has postponed a message or its copy.
     ``exposed`` are the nodes that a slowdown affects whenever they are up.
+    ``late_timers`` were set on a clock that a drift had slowed, and were pending at its end.
 
     ``is_unread`` marks damage to a disk that no restart has read.
 
@@ -56,6 +58,7 @@ class Usage:
     last_arrival_us: int | None = field(default=None, repr=False, compare=False)
     exposed: tuple[NodeId, ...] | None = field(default=None, repr=False, compare=False)
     is_unread: bool = field(default=False, repr=False, compare=False)
+    late_timers: tuple[LateTimer, ...] = field(default=(), repr=False, compare=False)
 
     def postpone(self, offset_us: int) -> None:
         """Count the fault's times from ``offset_us``."""

@@ -190,3 +190,94 @@ def test_a_monitor_that_never_resumes_is_not_tested():
     ((_, with_another),) = run(PAIR, PEER_CRASHES, pause, nodes=3).checks
     assert with_another.counts == {"strong-completeness": 1}
     assert "n1, which is paused" in with_another.facts()["caveat"]
+
+
+FIFO_LINK = {"latency": "5ms", "fifo": True}
+REORDERING = {"at": "8s", "for": "3s", "link": "all", "reorder": "50%", "optional": True}
+
+
+def test_reordering_a_fifo_link_does_not_hide_a_late_detection():
+    result = run(SLOW_DETECTOR, CRASH, REORDERING, link=FIFO_LINK)
+    assert stable_from(result) == 4 * sb.SECOND
+    assert result.verdict.verdict == "violated"
+
+
+def test_a_long_reordering_delays_a_fifo_link_and_moves_the_deadline():
+    result = run(SLOW_DETECTOR, CRASH, {**REORDERING, "reorder_by": "2s"}, link=FIFO_LINK)
+    assert stable_from(result) >= 11 * sb.SECOND
+    assert all(record.acted for record in result.fault_records)
+
+
+@pytest.mark.parametrize(("timeout", "verdict"), [("2s", "ok"), ("9s", "violated")])
+def test_a_timeout_that_began_on_a_slow_clock_convicts_only_a_slow_detector(timeout, verdict):
+    # n1 last hears from n3 during the drift, so its timeout takes twice as long.
+    drift = {"at": "2s", "until": "4s", "clock_drift": "n1", "ppm": -500_000}
+    parameters = {"interval": "250ms", "detectors": {"fixed": {"timeout": timeout}}}
+    checks = [{"eventually-perfect": {"bound": "2500ms"}}]
+    result = run(SLOW_DETECTOR, CRASH, drift, parameters=parameters, checks=checks, duration="30s")
+    assert result.verdict.verdict == verdict
+
+
+@sb.timer
+class Ring:
+    pass
+
+
+@sb.operation
+class Arm:
+    after_us: int
+
+
+@sb.operation
+class Disarm:
+    pass
+
+
+@sb.process
+class AlarmClock:
+    @sb.on_operation(Arm)
+    def arm(self, ctx, operation, call):
+        ctx.set_timer(Ring(), after=call.after_us)
+
+    @sb.on_operation(Disarm)
+    def disarm(self, ctx, operation, call):
+        ctx.cancel_timer(Ring())
+
+    @sb.on_timer(Ring)
+    def ring(self, ctx, timer):
+        pass
+
+
+def arm(at, after_s):
+    return {"at": at, "node": "n1", "invoke": "Arm", "with": {"after": f"{after_s}s"}}
+
+
+def disarm(at):
+    return {"at": at, "node": "n1", "invoke": "Disarm"}
+
+
+@pytest.mark.parametrize(
+    ("calls", "faults", "stable_s"),
+    [
+        pytest.param([arm("9s", 2)], [], 11.5, id="fires at 13 s instead of 11.5 s"),
+        pytest.param([arm("1s", 12)], [], 10, id="was set before the drift"),
+        pytest.param([arm("9s", 3600)], [], 10, id="is not due within the run"),
+        pytest.param([arm("9s", 2), disarm("11s")], [], 10, id="is cancelled in time"),
+        pytest.param([arm("9s", 2), disarm("12s")], [], 10.5, id="is cancelled while overdue"),
+        pytest.param([arm("9s", 2), arm("12s", 5)], [], 10.5, id="is set again while overdue"),
+        pytest.param([arm("9s", 6)], [{"at": "11s", "crash": "n1"}], 11, id="ends in a crash"),
+    ],
+)
+def test_a_drift_moves_deadlines_by_the_time_for_which_a_timer_was_overdue(calls, faults, stable_s):
+    scenario = {"protocol": AlarmClock, "nodes": 1, "workload": calls, "duration": "30s"}
+    half_speed = {"at": "5s", "until": "10s", "clock_drift": "n1", "ppm": -500_000}
+    assert stable_from(run(scenario, half_speed, *faults)) == stable_s * sb.SECOND
+
+
+def test_the_lateness_of_overlapping_drifts_adds_up():
+    # At a quarter of its speed, the clock needs 8 s for the timer. By 10 s it has counted 0.25 s,
+    # and by 11 s 0.75 s, so the timer should fire at 12.25 s, and not at 17 s.
+    scenario = {"protocol": AlarmClock, "nodes": 1, "workload": [arm("9s", 2)], "duration": "30s"}
+    first = {"at": "5s", "until": "10s", "clock_drift": "n1", "ppm": -250_000}
+    second = {"at": "5s", "until": "11s", "clock_drift": "n1", "ppm": -500_000}
+    assert stable_from(run(scenario, first, second)) == (11 + 4.75) * sb.SECOND
