@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Mapping
+from functools import partial
 from statistics import mean
 from typing import TYPE_CHECKING, Any
 
@@ -16,6 +17,7 @@ from splitbrain.protocols.commit.transactions import Transact, Work
 from splitbrain.protocols.contract import MAY_BLOCK, MayBlock, declaration_of, field_of, kind_of
 from splitbrain.protocols.values import Map
 from splitbrain.scenarios.checks.checker_inputs import crashed_nodes, is_bundled, stable_from
+from splitbrain.scenarios.checks.recorded_order import commit_order
 from splitbrain.scenarios.checks.run_facts import facts_of
 from splitbrain.scenarios.checks.search_budget import search_budget
 from splitbrain.scenarios.checks.transaction_names import TransactionNames
@@ -279,7 +281,8 @@ def check_atomic_transactions(run: RunResult, parameters: Mapping[str, Any]) -> 
     if not any(record.outcome is not None and record.outcome.kind == "ok" for record in records):
         return Evidence(SUCCESSES).verdict()
     history = history_from_records(records, model=TRANSACTIONS.name)
-    analysis = analyse_history(history, TRANSACTIONS, search_budget(run, parameters))
+    budget = search_budget(run, parameters)
+    analysis = analyse_history(history, TRANSACTIONS, budget, hint=partial(commit_order, run))
     run.attached["atomic-transactions"] = analysis
     return analysis.result
 

@@ -18,6 +18,7 @@ from splitbrain.sim.check.linearizable.activity import (
     measure_activity,
 )
 from splitbrain.sim.check.linearizable.builtin_models import builtin_model_name
+from splitbrain.sim.check.linearizable.guided_search import Hint
 from splitbrain.sim.check.linearizable.input_ambiguity import downgrade_if_ambiguous
 from splitbrain.sim.check.linearizable.search_input import Task, operations_to_linearize
 from splitbrain.sim.check.result import Result, Violated
@@ -35,17 +36,22 @@ _WORKLOADS = {"set": "set", "counter": "counter", "queue": "total-queue"}
 
 
 def analyse_linearizability(
-    history: History, model: Model, budget: Budget, *, orders: bool = False
+    history: History,
+    model: Model,
+    budget: Budget,
+    *,
+    orders: bool = False,
+    hint: Hint | None = None,
 ) -> Analysis:
     """Check whether a history is linearizable, and return the analysis with its verdict.
 
     The per-object results in ``parts`` are present only if the verdict came from the general search
-    rather than from a specialized checker. ``orders`` is as for `analyse_history`.
+    rather than from a specialized checker. ``orders`` and ``hint`` are as for `analyse_history`.
     """
     result = _decide_without_search(history, model, budget)
     if result is None:
         limited = _limit_budget_to_memory(history, model, budget)
-        return analyse_history(history, model, limited, orders=orders)
+        return analyse_history(history, model, limited, orders=orders, hint=hint)
     analysis = Analysis(result, model.name, ())
     # The verdict is known, but only a search has per-object details. Use them if it agrees.
     if len(history) <= _BRIEF_STEPS:

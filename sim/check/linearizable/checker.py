@@ -5,11 +5,13 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field, replace
+from functools import cache
 from time import monotonic
 from typing import Any, Literal
 
 from splitbrain.sim.check.linearizable.activity import COMPLETED, measure_activity
 from splitbrain.sim.check.linearizable.explain import Failure, explain_violation
+from splitbrain.sim.check.linearizable.guided_search import GuidedSearch, Hint
 from splitbrain.sim.check.linearizable.input_ambiguity import downgrade_if_ambiguous
 from splitbrain.sim.check.linearizable.model import Model
 from splitbrain.sim.check.linearizable.model_selection import select_model
@@ -27,6 +29,7 @@ from splitbrain.sim.history.operations import History, Operation
 _FIRST_TURN = 256  # steps of the first turn of each object; every later turn is twice as long
 _LONGEST_TURN = 1 << 14
 _TIMED_TURN = 1 << 11  # the longest turn when there is a time limit
+_EASY_STEPS_PER_OPERATION = 4  # a search that takes more steps than this also tries the hint
 _EXPLAIN_AT_LEAST = 20_000  # the lowest default step limit of a search that explains a violation
 
 LINEARIZABLE = Obligation("linearizable")
@@ -149,18 +152,22 @@ def analyse_history(
     budget: Budget | None = None,
     *,
     orders: bool = False,
+    hint: Hint | None = None,
 ) -> Analysis:
     """Check linearizability like :func:`check`, and return per-object details.
 
     If ``orders`` is true, each object's linearization is kept and checking continues past the first
     violation. For an ambiguous history, the verdict may be ``Unknown`` even though a failure is
     listed; that failure applies to the default interpretation of the file.
+
+    A ``hint`` may speed up the search for a linearization. A wrong one changes no verdict, and the
+    steps spent on following it are not taken from the budget.
     """
     if not isinstance(history, History):
         history = History.of(history)
     chosen = select_model(history, model)
     budget = budget or Budget()
-    analysis = _Checker(history, chosen, budget, orders).analyse_objects()
+    analysis = _Checker(history, chosen, budget, orders, hint).analyse_objects()
     quick = replace(budget, explain=0)
 
     def recheck(history: History, model: Model) -> Result:
@@ -185,6 +192,7 @@ class _ObjectCheck:
         self.ordered = self.steps = 0
         self.method: Literal["zones", "search", ""] = ""
         self._search: Search | None = None
+        self._guided: GuidedSearch | None = None
 
     def run(self, steps: int) -> None:
         """Continue checking this object for at most ``steps`` steps."""
@@ -202,6 +210,19 @@ class _ObjectCheck:
         self.steps, self.ordered = self._search.steps, self._search.furthest
         self._store_linearization(self._search.current_linearization)
 
+    def follow_hint(self, hint: Hint, steps: int) -> None:
+        """Follow the hint for at most ``steps`` steps, if the general search finds this hard."""
+        is_hard = self.steps > _FIRST_TURN + _EASY_STEPS_PER_OPERATION * len(self.tasks)
+        if self.verdict is not None or not is_hard:
+            return
+        if self._guided is None:
+            self._guided = GuidedSearch(self.tasks, self._model, hint())
+        order = self._guided.run(steps)
+        if order is not None:
+            self.verdict = True
+            self.ordered = self.returned
+            self._store_linearization(lambda: order)
+
     def _store_linearization(self, order: Callable[[], list[int]]) -> None:
         if self._keep and self.verdict:
             self._order = tuple(self.tasks[number].operation for number in order())
@@ -217,6 +238,7 @@ class _ObjectCheck:
     def release_search_memory(self) -> None:
         """Free the search's memory."""
         self._search = None
+        self._guided = None
 
     def summary(self) -> Part:
         """Return this object's current verdict and statistics."""
@@ -240,9 +262,12 @@ class _Checker:
     An object that is slow to check therefore cannot delay finding a violation in another object.
     """
 
-    def __init__(self, history: History, model: Model, budget: Budget, orders: bool) -> None:
+    def __init__(
+        self, history: History, model: Model, budget: Budget, orders: bool, hint: Hint | None = None
+    ) -> None:
         self._history, self._model, self._budget = history, model, budget
         self._orders = orders
+        self._hint = None if hint is None else cache(hint)
         operations = sorted(history.operations, key=lambda o: o.start)
         self._tasks = operations_to_linearize(operations, model)
         self._objects = _partition_by_object(self._tasks, model, orders)
@@ -272,6 +297,8 @@ class _Checker:
                 before = each.steps
                 each.run(min(turn, self._left))
                 self._left -= each.steps - before
+                if self._hint is not None:
+                    each.follow_hint(self._hint, turn)
                 if each.verdict is False:
                     bad.append(each)
                     if not self._orders:

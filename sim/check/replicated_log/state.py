@@ -7,6 +7,7 @@ from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from splitbrain.protocols.clients.messages import Request
 from splitbrain.sim.check.replicated_log.machines import MachineRecord
 from splitbrain.sim.check.result import Obligation
 
@@ -106,6 +107,7 @@ class ClusterRecord:
         self.tally: defaultdict[int, int] = defaultdict(int)
         self._steps = 0
         self._forgotten = 0  # the records below this index have been dropped
+        self._forgotten_calls: list[object] = []  # the clients' calls in those records
 
     @property
     def latest_states(self) -> dict[str, State]:
@@ -131,6 +133,30 @@ class ClusterRecord:
         """Return the trace event in which ``index`` was first committed, or -1."""
         return next((event for last, event in self.committed_by.items() if last >= index), -1)
 
+    def committed_calls(self) -> list[object]:
+        """Return the clients' calls that seem committed, in log order, with any retries."""
+        return [*self._forgotten_calls, *self._calls_at(range(self._forgotten, self.highest + 1))]
+
+    def _calls_at(self, indexes: range) -> list[object]:
+        """Return the clients' calls in the entries that seem committed at ``indexes``.
+
+        ``committed`` lacks an entry that was compacted in the step that committed it. We find it in
+        ``places``, by the term that its successor gives, or else guess the highest term.
+        """
+        calls = []
+        term = -1
+        for index in reversed(indexes):
+            by_term = self.places.get(index)
+            if not by_term:
+                continue
+            if index in self.committed:
+                term = self.committed[index].term
+            entry, term = by_term.get(term) or by_term[max(by_term)]
+            request = getattr(entry, "command", None)
+            if isinstance(request, Request):
+                calls.append(request.command)
+        return calls[::-1]
+
     def count_step_and_prune(self, kind: int = 0) -> None:
         """Count a checked step, and periodically forget log entries compacted by all nodes."""
         self.tally[kind] += 1
@@ -142,7 +168,9 @@ class ClusterRecord:
         """Drop the entries that every node has compacted, to bound memory use."""
         firsts = [state.log.first for state in self.latest_states.values() if len(state.log)]
         low = min(firsts, default=0) - 1
-        for index in range(self._forgotten, min(low, self.highest)):
+        compacted = range(self._forgotten, min(low, self.highest))
+        self._forgotten_calls += self._calls_at(compacted)  # the history holds them anyway
+        for index in compacted:
             self.committed.pop(index, None)
             self.places.pop(index, None)
             self.committed_by.pop(index, None)
