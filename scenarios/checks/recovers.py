@@ -16,6 +16,7 @@ from dataclasses import dataclass, replace
 from statistics import fmean
 from typing import TYPE_CHECKING
 
+from splitbrain.protocols.client import fail
 from splitbrain.scenarios.checks.checker_inputs import crashed_nodes
 from splitbrain.scenarios.checks.client_queues import answerable_calls, sending_times
 from splitbrain.scenarios.checks.deadline_advice import describe_unending_faults
@@ -246,13 +247,29 @@ class Recovery:
         }
 
     def _describe_absence(self, run: RunResult, failing: Sequence[type]) -> str:
-        return (
-            f"no {_names(failing)} succeeded within {format_duration(self.bound_us)} of the end of "
-            f"the last fault at {format_duration(self.healed_us)}"
-        )
+        names = _names(failing)
+        bound = format_duration(self.bound_us)
+        healed = format_duration(self.healed_us)
+        calls = (call for kind in failing for call in self._late_calls(run, kind))
+        if any(map(self._is_early_success, calls)):
+            return (
+                f"no {names} invoked after the last fault ended at {healed} succeeded "
+                f"within {bound} of that end"
+            )
+        return f"no {names} succeeded within {bound} of the end of the last fault at {healed}"
+
+    def _is_early_success(self, call: OperationRecord) -> bool:
+        """Return whether a call succeeded in time, but was sent before the faults had ended."""
+        is_timely = (call.completed_us or 0) <= self.deadline_us
+        return has_succeeded(call) and is_timely and not self._is_sent_after_faults(call)
+
+    def _without_early_successes(self, calls: list[OperationRecord]) -> list[OperationRecord]:
+        """Return the calls that count against the system, or all of them if none does."""
+        return [call for call in calls if not self._is_early_success(call)] or calls
 
     def _violation(self, run: RunResult, failing: Sequence[type]) -> Result:
         calls = [call for kind in failing for call in self._late_calls(run, kind)]
+        calls = self._without_early_successes(calls)
         longer = format_duration(5 * self.bound_us)
         why = (
             f"{self._describe_absence(run, failing)}: {describe_calls(run, calls)}. "
@@ -270,17 +287,37 @@ class Recovery:
 
     def _stall(self, run: RunResult) -> Result:
         calls = self._late_calls(run, ANY)
-        why = (
-            f"no operation succeeded from the end of the last fault at "
-            f"{format_duration(self.healed_us)} to "
-            f"{format_duration(min(run.end_us, self.deadline_us))}: {describe_calls(run, calls)}. "
-            f"Check that the nodes restart and the clients reconnect; if this is correct, add "
-            f"{_SWITCH_OFF} to `checks`"
-        )
         # A campaign tolerates some runs that show too little, but not a system that stays dead.
         is_lasting = sum(call.invoked_us > self._halfway_us for call in calls) >= MIN_FAILURES
         record = Evidence().undecided if is_lasting else Evidence().lacks
-        return record(SERVICE_RESUMES, why)
+        return record(SERVICE_RESUMES, self._describe_stall(run, calls))
+
+    def _describe_stall(self, run: RunResult, calls: list[OperationRecord]) -> str:
+        """Say that no call succeeded, but only of the time in which one was invoked or pending."""
+        subject = "operation"
+        if any(map(self._is_early_success, calls)):
+            subject = "newly invoked operation"
+        calls = self._without_early_successes(calls)
+        healed = format_duration(self.healed_us)
+        outcomes = describe_calls(run, calls)
+        watched_until_us = min(run.end_us, self.deadline_us)
+        ends_us = (call.completed_us or run.end_us for call in calls)
+        busy_until_us = min(watched_until_us, max(ends_us, default=watched_until_us))
+        invoked_us = (call.invoked_us for call in run.history if not is_administrative(call))
+        last_invoked_us = max(invoked_us, default=0)
+        midpoint_us = (self.healed_us + watched_until_us) // 2
+        if max(busy_until_us, last_invoked_us) < midpoint_us:
+            last_invoked = format_duration(last_invoked_us)
+            return (
+                f"no {subject} succeeded after the last fault ended at {healed}, but the last one "
+                f"was invoked at {last_invoked}: {outcomes}. To test recovery, invoke operations "
+                f"for longer; to skip it, add {_SWITCH_OFF} to `checks`"
+            )
+        return (
+            f"no {subject} succeeded from the end of the last fault at {healed} to "
+            f"{format_duration(busy_until_us)}: {outcomes}. Check that the nodes restart and the "
+            f"clients reconnect; if this is correct, add {_SWITCH_OFF} to `checks`"
+        )
 
     @property
     def _halfway_us(self) -> int:
@@ -478,10 +515,11 @@ def _names(kinds: Collection[type]) -> str:
 
 
 def describe_calls(run: RunResult, calls: Sequence[OperationRecord]) -> str:
-    """Count the calls by outcome. A success after the deadline counts as "no answer"."""
+    """Count the calls by outcome. Any success among them came too late to count."""
     texts = run.cluster.get_or_create_shared_state(ClientSettings).error_texts
-    unanswered = (replace(call, outcome=None) if has_succeeded(call) else call for call in calls)
-    return describe_failures(unanswered, texts)
+    late = fail("late success")
+    failures = (replace(call, outcome=late) if has_succeeded(call) else call for call in calls)
+    return describe_failures(failures, texts)
 
 
 def _reason(call: OperationRecord) -> str:

@@ -255,7 +255,7 @@ def scripted(late_calls, **parameters):
 def test_three_scripted_failures_are_inconclusive(symptom):
     result = scripted(3, restart=FOREVER, symptom=symptom)
     assert result.verdict == "unknown" and is_vacuous(result)
-    assert "no operation succeeded from the end of the last fault" in result.stall
+    assert "no operation succeeded after the last fault ended" in result.stall
     assert scripted(2, restart=FOREVER, symptom=symptom).passed
 
 
@@ -301,3 +301,28 @@ def test_a_violation_is_shrunk_and_explained():
     assert failed_checks(small) == ["recovers"] and len(small.plan) == 1
     assert small.scenario.duration_us <= 2 * sb.SECOND and small.scenario.traffic.clients == 1
     assert "still starting" in str(sb.explain(small))
+
+
+def test_stall_is_not_claimed_for_the_time_after_the_last_operation():
+    stall = scripted(3, restart=FOREVER, symptom="refuses").stall
+    assert "but the last one was invoked at 1.302s" in stall
+    assert "nodes restart" not in stall
+
+
+@pytest.mark.moderate
+def test_success_of_a_call_from_before_the_end_of_the_fault_is_not_denied():
+    raft = {
+        "protocol": "raft",
+        "nodes": 3,
+        "traffic": {"clients": 1, "think": "100ms", "client": {"timeout": "100ms"}},
+        "faults": [{"at": "2s", "for": "1s", "crash": "all"}],
+        "checks": [{"recovers": {"bound": "250ms"}}],
+        "duration": "4s",
+    }
+    result = sb.run(raft, 1, trace=False)
+    appends = [call for call in result.history if type(call.call).__name__ == "Append"]
+    (early,) = [call for call in appends if call.invoked_us < 3_000_000 < (call.completed_us or 0)]
+    unanswered = [call for call in appends if call.outcome is None]
+    assert early.outcome.kind == "ok" and early.completed_us <= 3_250_000
+    assert "no append invoked after the last fault ended at 3s succeeded" in result.verdict.why
+    assert f": {len(unanswered)} × no answer." in result.verdict.why
