@@ -11,6 +11,7 @@ import pytest
 import splitbrain as sb
 from splitbrain.report.campaign import report
 from splitbrain.report.campaign_brief import brief_report
+from splitbrain.search.campaign.tally import Tally
 
 pytestmark = pytest.mark.moderate
 
@@ -126,3 +127,43 @@ def test_the_warnings_of_a_program_share_a_line_below_the_verdict():
     (line,) = (line for line in lines[3:] if "complaint" in line)
     assert "2 warnings" in line and "a doubt about all seeds" in text_of(summary)
     assert "the second complaint" in " ".join(report(summary, Path("out")))
+
+
+def inconclusive_row(seed, rule, **flags):
+    undecided = [{"check": "linearizable", "rule": rule}]
+    return {"seed": seed, "verdict": "unknown", "why": rule, "undecided": undecided, **flags}
+
+
+@pytest.mark.parametrize(
+    ("rows", "deciding_seed"),
+    [
+        (
+            [
+                inconclusive_row(1, "completed-operations", vacuous=True),
+                inconclusive_row(2, "completed-operations", vacuous=True),
+                inconclusive_row(3, "linearizable"),
+            ],
+            3,
+        ),
+        (
+            [
+                inconclusive_row(1, "service-resumes", vacuous=True),
+                inconclusive_row(2, "service-resumes"),
+            ],
+            2,
+        ),
+        (
+            [
+                inconclusive_row(1, "observed-state", vacuous=True, is_fault_free=True),
+                *(inconclusive_row(seed, "observed-state", vacuous=True) for seed in range(2, 9)),
+            ],
+            2,
+        ),
+    ],
+    ids=["a commoner reason is tolerated", "the same rule is tolerated", "too many are vacuous"],
+)
+def test_see_why_names_a_seed_that_decided_the_verdict(rows, deciding_seed):
+    passes = [{"seed": seed, "verdict": "ok", "why": ""} for seed in range(10, 20)]
+    summary = dict(sb.campaign(SMALL, seeds=1).summary) | Tally([*rows, *passes]).to_json()
+    assert f"--seed {deciding_seed} folder:" in text_of(summary)
+    assert f"seed {deciding_seed}:" in summary["why"]

@@ -217,7 +217,6 @@ def _next_steps(summary: Summary, folder: str, metrics: bool) -> Iterator[str]:
         return
     if "same_faults" in summary:
         yield f"{describe_same_faults(summary)} Try --set nemesis=auto."
-    if summary["unknown"]:
-        seed = summary["unknown"][0]["seeds"][0]
+    if (seed := summary.get("inconclusive_seed")) is not None:
         yield shell.with_trust(f"see why: splitbrain run {command} --seed {seed}")
     yield f"folder:  {folder}"
