@@ -252,6 +252,11 @@ class Release(NamedTuple):
         """Whether a crash with ``escape`` still ends, if a ``recover`` came before it struck."""
         return self >= (0, 8)
 
+    @property
+    def reruns_for_late_detection(self) -> bool:
+        """Whether a generated run is repeated for longer if it ends before an excused detection."""
+        return self >= (0, 9)
+
 
 def _release_of(version: object) -> Release | None:
     found = _VERSION.fullmatch(str(version))

@@ -16,6 +16,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from splitbrain.scenarios.auto.late_detection import TIMEOUT_PER_GAP
 from splitbrain.scenarios.auto.load import Load, must_stop_traffic
 from splitbrain.scenarios.auto.pilot import Pilot
 from splitbrain.scenarios.auto.sampling import Sampler
@@ -30,8 +31,6 @@ _SHARE_SLOW = 0.1  # have a longer pace (a share of the remaining seeds)
 _SHARE_SHORT_LOAD = 0.7  # end the load soon after the faults
 _OPERATIONS_AFTER_FAULTS = 10
 _FINAL_READ_TIMEOUTS = 6  # a client must first give up the connections that the faults broke
-# One gap between heartbeats raises phi's default timeout to at most this multiple of the gap.
-_TIMEOUT_PER_GAP = 3.3
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,7 +80,7 @@ def draw_timeline(load: Load, pilot: Pilot, scale_us: int, *, vary_load: bool) -
     faults_end_us = max(heal_us, scenario.last_planned_end_us)
     end_us = faults_end_us + max(quiet_us, needs.bound_us + tail_us)
     if needs.late_detection and scenario.release.awaits_late_detection:
-        end_us += draw.time(_TIMEOUT_PER_GAP * faults_end_us)  # no gap outlasts the faults
+        end_us += draw.time(TIMEOUT_PER_GAP * faults_end_us)  # no gap outlasts the faults
     last_call_us = load.calls_us()[-1:]  # empty if the load has no calls at fixed times
     end_us = max(end_us, (load.last_us or 0) + quiet_us, min_duration_us, *last_call_us)
     if vary_load and must_stop_traffic(scenario):

@@ -38,3 +38,40 @@ def test_run_is_longer_only_if_no_check_bounds_a_late_detection(checks, is_longe
         "duration": "30s",
     }
     assert (sb.run(scenario, 1, trace=False).end_us > 120_000_000) == is_longer
+
+
+@pytest.mark.slow
+def test_only_a_run_that_ends_before_an_excused_detection_is_repeated_for_longer():
+    # `eventually-perfect` bounds the detector `fixed` only, so nothing lengthens this run up front.
+    scenario = sb.load("fuzz-heartbeat")
+    longer = sb.run(scenario, 617, trace=False)
+    assert longer.passed
+    assert longer.end_us == longer.scenario.duration_us > scenario.for_seed(617).duration_us
+    assert sb.run(scenario, 1, trace=False).end_us == scenario.for_seed(1).duration_us
+
+    as_stored = sb.run(sb.load("fuzz-heartbeat", release="0.8"), 617, trace=False)
+    assert as_stored.end_us == scenario.for_seed(617).duration_us
+    assert "`memory` excuses" in as_stored.verdict.why
+
+
+@pytest.mark.slow
+def test_crash_that_the_longer_run_does_not_detect_either_stays_inconclusive():
+    scenario = {
+        "protocol": "heartbeat",
+        "parameters": {
+            "detectors": {"quick": {"use": "fixed"}, "deaf": {"use": "fixed", "timeout": "1h"}}
+        },
+        "nodes": 2,
+        "nemesis": "auto",
+        "faults": [{"at": "1s", "for": "2s", "partition": {"isolate": "n1"}, "optional": True}],
+        "checks": [
+            {"timely-detection": {"detector": "deaf", "bound": "5s", "memory": "1h"}},
+            {"strong-completeness": {"detector": "quick", "bound": "10s"}},
+        ],
+        "time_scale": "1s",
+        "duration": "30s",
+    }
+    run = sb.run(scenario, 1, trace=False)
+    assert run.end_us > sb.load(scenario).for_seed(1).duration_us
+    assert run.verdict == "unknown" and "`memory` excuses" in run.verdict.why
+    assert sb.run(run.scenario, 1, trace=False).end_us == run.end_us

@@ -1,0 +1,47 @@
+"""Lengthens a generated run that ended while an adaptive detector still owed a suspicion.
+
+Suppose that a long partition has inflated phi's timeout, and a node then crashes for good. The
+``memory`` of ``timely-detection`` excuses the late suspicion, but if the run ends before it comes,
+the check is inconclusive. Few seeds are like that, so only those run again, for longer.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from splitbrain.scenarios.checks.deadline_advice import round_up
+from splitbrain.sim.check.detector_timing import DETECTION_TIME
+from splitbrain.sim.check.result import Unknown
+from splitbrain.sim.units import format_duration
+
+if TYPE_CHECKING:
+    from splitbrain.scenarios.model import Scenario
+    from splitbrain.scenarios.runs.result import RunResult
+
+TIMEOUT_PER_GAP = 3.3
+"""One gap between heartbeats raises phi's default timeout to at most this multiple of the gap."""
+
+
+def lengthened_for_detection(run: RunResult) -> Scenario | None:
+    """Return the run's scenario with time for an excused detection, or None if it needs none."""
+    scenario = run.scenario
+    if not (scenario.from_auto_nemesis and scenario.release.reruns_for_late_detection):
+        return None
+    if any(result.verdict == "violated" for _, result in run.checks):
+        return None
+    deadlines_us = [
+        result.due_us or 0
+        for _, result in run.checks
+        if isinstance(result, Unknown) and result.obligation is DETECTION_TIME
+    ]
+    excused_us = max((due_us for due_us in deadlines_us if due_us < run.end_us), default=0)
+    if not excused_us:
+        return None
+    # No gap is longer than the time before the deadline. The result does not depend on the run's
+    # length, so a run that was lengthened once is not lengthened again when it is repeated.
+    duration_us = round_up(excused_us + int(TIMEOUT_PER_GAP * excused_us), digits=2)
+    if duration_us <= scenario.duration_us:
+        return None
+    raw = {**scenario.raw, "duration": format_duration(duration_us)}
+    return replace(scenario, duration_us=duration_us, raw=raw)
