@@ -5,7 +5,7 @@ const { el, playground } = sb;
 const HALO = 13; // around a node, outside its timer
 const SIGN_RADIUS = 17;
 
-const hasHappened = (us) => us !== null && sb.now >= us;
+const hasHappened = (us) => us !== null && sb.now >= playground.revealTime(us);
 const shown = () => {
   const { violation } = sb.run.guarantees;
   return violation && hasHappened(violation.us) ? violation : null;
@@ -37,7 +37,7 @@ const banner = ({ text, check, us, happened }) => el(
   'div', { class: 'violation', role: 'alert' },
   el('b', { title: `The check ${check}` }, `✗ Violated: ${text}`),
   el('p', { title: happened }, happened),
-  sb.now > us && el('button', { type: 'button', onclick: () => playground.seek(us) }, `Rewind to ${sb.time(us)}`),
+  sb.now > playground.revealTime(us) && el('button', { type: 'button', onclick: () => playground.seek(playground.revealTime(us)) }, `Rewind to ${sb.time(us)}`),
 );
 
 /** Adds a halo and a sign to the violators. Drawing the picture again removes them. */
@@ -62,9 +62,10 @@ const markActor = (picture, name) => {
 let seen = ''; // the violation that was last shown, and its branch
 
 playground.guarantees = {
+  isViolationShown: () => Boolean(shown()),
   /** Draws the line of guarantees, or else their violation, into `element`, and marks the nodes in `picture`. */
   draw: (element, picture) => {
-    const step = playground.standingStep(); // the same step may be the violation
+    const step = playground.standingStep();
     sb.renew(element, step && playground.stepCard(step), shown() ? banner(shown()) : !step && line());
     markNodes(picture);
     if (step && !shown()) markActor(picture, step.node);

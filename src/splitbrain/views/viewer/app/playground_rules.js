@@ -1,4 +1,4 @@
-// Removing a rule of the protocol: a menu of rules, and what to watch for in the run that needs one.
+// Removing a rule of the protocol: a menu of rules, and the two stops of the run that needs one.
 
 const { el, playground } = sb;
 
@@ -28,13 +28,20 @@ playground.withForbiddenStep = (lines) => {
   const step = playground.forbiddenStep();
   if (!step || step.us > sb.now) return lines;
   const line = { from_us: step.us, to_us: step.us, kind: `step ${look()}`, text: step.does };
-  return lines.toSpliced(lines.findLastIndex(({ from_us: us }) => us < step.us) + 1, 0, line);
+  // At the first stop, the lines about the step's own consequences would answer the question.
+  const isAsking = step.us === sb.now && look() === 'removed';
+  const told = lines.filter(({ from_us: us, kind }) => !isAsking || us < step.us || ['fault', 'repair'].includes(kind));
+  return told.toSpliced(told.findLastIndex(({ from_us: us }) => us < step.us) + 1, 0, line);
 };
+
+/** Returns when a violation at `us` is shown. If the forbidden step itself violates, the class first gets to predict that. */
+playground.revealTime = (us) => (us === playground.forbiddenStep()?.us ? us + 1 : us);
 
 /** Returns when a rule's run next pauses by itself: at the forbidden step, and then at the violation. Students follow the teacher. */
 sb.nextStop = () => {
   if (!playground.isShown() || !playground.scriptedRule() || !sb.live?.acts) return Infinity;
-  return Math.min(...[playground.forbiddenStep()?.us, sb.run.guarantees.violation?.us].filter((us) => us > sb.now));
+  const { violation } = sb.run.guarantees;
+  return Math.min(...[playground.forbiddenStep()?.us, violation && playground.revealTime(violation.us)].filter((us) => us > sb.now));
 };
 
 /** Changes the run, and plays it from the start. */
@@ -54,6 +61,12 @@ const openMenu = (event) => {
   sb.menu('rule', null, left, bottom, offered().map(({ label }) => ({ label, run: () => replay({ do: 'start', label }) })));
 };
 
+/** Describes a rule's run. What goes wrong is the answer to the class's question, so it waits for the violation. */
+const story = ({ situation, removed, restored }) => {
+  if (look() === 'restored') return restored;
+  return playground.guarantees.isViolationShown() ? removed : situation;
+};
+
 playground.rules = () => {
   if (!offered().length) return null;
   // A rule is also removed by `serve --mistake`, but then the run is not the one that its words describe.
@@ -68,7 +81,7 @@ playground.rules = () => {
   return el(
     'div', { class: rule ? `rules ${look()}` : 'rules', data: { key: 'rules' } },
     rule && el('b', { role: 'status' }, `Rule ${look()}: ${rule.label}`),
-    scripted && el('p', {}, scripted[look()]),
+    scripted && el('p', {}, story(scripted)),
     buttons,
   );
 };

@@ -2,6 +2,7 @@ common: {}
 rules:
   - label: Count only contacts that answer
     mistake: silence-is-no-need
+    situation: n1 starts a rumor while it is cut off. Later, the network heals.
     removed: n1 is cut off, and takes silence to mean that others have the rumor. It stops, and the rumor dies.
     restored: No partner has answered that it knew the rumor, so n1 goes on, and it spreads after the heal.
     changes:

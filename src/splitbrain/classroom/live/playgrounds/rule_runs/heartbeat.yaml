@@ -6,6 +6,7 @@ common:
 rules:
   - label: Trust a node that is heard again
     mistake: never-trusts-again
+    situation: n3 pauses for four seconds, and then sends heartbeats again.
     removed: n3 only pauses. Its heartbeats arrive again, but the others suspect it for ever.
     restored: n3's first heartbeat after the pause ends the suspicion.
     changes:
@@ -13,6 +14,7 @@ rules:
         - {at: 2s, until: 6s, pause: n3}
   - label: Rearm the timeout at each heartbeat
     mistake: timer-not-rearmed
+    situation: n3 pauses until it is suspected, sends one more heartbeat, and crashes.
     removed: n3 is suspected and trusted again, but no new timeout starts. So nobody notices its crash.
     restored: The heartbeat that ends the suspicion starts a new timeout, which detects n3's crash.
     changes:
@@ -22,6 +24,7 @@ rules:
   - label: Time heartbeats by your own clock
     mistake: sender-clock-trusted
     watch: n1
+    situation: n3's clock jumps a minute ahead. Later, n3 crashes.
     removed: n3's clock is a minute ahead. After it crashes, its last heartbeat still looks recent.
     restored: The others note when a heartbeat arrives, so n3's clock does not matter.
     changes:
@@ -30,6 +33,7 @@ rules:
         - {at: 3s, crash: n3}
   - label: Ignore old heartbeats
     mistake: stale-counted
+    situation: The network duplicates one of n3's heartbeats, and delays the copy. n3 crashes.
     removed: n3 crashes, but a late copy of an old heartbeat makes n1 trust it again.
     restored: n1 has already seen that heartbeat's number, so it goes on suspecting n3.
     changes:
@@ -39,6 +43,7 @@ rules:
         - {at: 2s, crash: n3}
   - label: Allow for your own pause
     mistake: pause-unguarded
+    situation: n2 pauses, and misses some heartbeats of n1 and n3.
     removed: n2 pauses and misses some heartbeats. When it resumes, it blames n1 and n3 for the silence.
     restored: n2 notices that its timers are late, and waits for new heartbeats before it suspects anyone.
     changes:

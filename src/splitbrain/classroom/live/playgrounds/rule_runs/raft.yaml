@@ -11,6 +11,7 @@ common:
 rules:
   - label: Vote only once per term
     mistake: votes-twice
+    situation: n1 and n2 cannot reach each other. Both stand for election.
     removed: n1 and n2 cannot reach each other. n3 votes for both in term 1, so each has a majority.
     restored: n3 has voted for n1, so it refuses n2, and only n1 has a majority.
     changes:
@@ -22,6 +23,7 @@ rules:
       checks: [one-leader-per-term]  # replicated-log would report the second vote, not its harm
   - label: Keep the vote on stable storage
     mistake: vote-not-durable
+    situation: n3 votes for n1 while n2 is cut off. n3 restarts, and n2 stands for election.
     removed: n3 votes for n1, restarts and has forgotten that, so it also elects n2 in term 1.
     restored: After its restart, n3 still knows that it voted for n1, and refuses n2 in term 1.
     changes:
@@ -34,6 +36,7 @@ rules:
       checks: [one-leader-per-term]
   - label: Vote only for an up-to-date log
     mistake: votes-for-any-log
+    situation: n1 commits x=1 while n3 is cut off. Then n1 crashes, and n3 stands for election.
     removed: x=1 is committed while n3 is cut off. n2 still elects n3, whose log lacks that entry.
     restored: n2 refuses n3, whose log is behind. Only a server that has x=1 can be elected.
     changes:
@@ -45,6 +48,7 @@ rules:
       traffic.also: [{at: 170ms, client: c1, put: [x, 1]}]
   - label: Append only if the logs match
     mistake: no-consistency-check
+    situation: n3's entry 2 differs from the others'. n1 is elected, and sends entry 3.
     removed: n3's entry 2 differs from the leader's. n3 appends entry 3 anyway, and keeps the wrong entry.
     restored: n3 rejects entry 3, so the leader steps back and replaces n3's entry 2.
     changes:
@@ -55,6 +59,7 @@ rules:
         - {at: 100ms, fire: n1, type: ElectionTimeout}
   - label: Count replicas only for current-term entries
     mistake: commits-old-terms
+    situation: "Figure 8: n1 copies entry 2, of an old term, to a majority. n5 has another entry 2."
     removed: "Figure 8: n1 commits entry 2 of an old term, since a majority has it. Yet n5 wins and overwrites it."
     restored: A majority has entry 2, but n1 does not commit it, so n5 may overwrite it.
     changes:
