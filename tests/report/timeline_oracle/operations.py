@@ -24,6 +24,23 @@ def operation(run, line, name, client, server, outcome, other_server, took):
     )
 
 
+@sentence(
+    r"(?:the write (\w+)=([^ ;]+)|the read of (\w+)) at (n\d) "
+    r"(is invoked|is pending|gets no answer|succeeds|fails|is not confirmed)"
+    r"(?: (?:after|within) SPAN)?(?:, so the client gives up|: [^;]*)?"
+)
+def pinned_operation(run, line, written, value, read, server, outcome, took):
+    ending = {"succeeds": "ok", "fails": "fail", "is not confirmed": "info"}.get(outcome)
+    assert any(
+        (one["value"]["$"], one["value"]["key"]) == ("Put" if written else "Get", written or read)
+        and (not written or str(one["value"]["value"]) == value)
+        and any(effect.get("send") == server for effect in one["effects"])
+        and (outcome == "is invoked" or one.get("outcome") == ending)
+        and (not took or is_span(took, [one["end"] - one["t"]]))
+        for one in (within(line, run.replies()) if ending is None else dated(run, line))
+    )
+
+
 def dated(run, line):
     """Return the operations that a line may tell of. An outcome stands at its own time.
 

@@ -412,6 +412,22 @@ class Transactions:
                 first_decider = _first_decision(transaction).node
                 text = f"{node} {does} {self.names[tx]}, which {first_decider} has {did}"
                 yield Fact(at_us, "transaction", _describe_conflicts, (node,), text, key=tx)
+            if transaction.outcome:
+                yield from self._late_no_vote_facts(transaction)
+
+    def _late_no_vote_facts(self, committed: Transaction) -> Iterator[Fact]:
+        """Yield the participants whose vote a commit did not wait for, and that then vote no."""
+        commit = _first_decision(committed)
+        aborting = {decision.node for decision in committed.decided if not decision.commit}
+        for voter, voted_us in committed.no.items():
+            # A node that has forgotten its yes vote may refuse a duplicate, which undoes nothing.
+            if voted_us <= commit.at_us or voter in committed.yes or voter in aborting:
+                continue
+            name = self.names[committed.tx]
+            text = f"{voter} votes no and aborts {name}, which {commit.node} has committed"
+            yield Fact(
+                voted_us, "transaction", _describe_conflicts, (voter,), text, key=committed.tx
+            )
 
     def _abort_reason(
         self, transaction: Transaction, steps: Mapping[int, Any], silent: Sequence[str]
