@@ -1,4 +1,4 @@
-"""Reads from a run's stream when each node learned each rumor."""
+"""Reads from a run's stream when each node learned each rumor, and stopped spreading it."""
 
 from __future__ import annotations
 
@@ -34,3 +34,18 @@ def collect_rumors(stream: Iterable[Record]) -> dict[str, Rumor]:
             rumor = rumors.setdefault(str(value), Rumor(value, {}))
             rumor.arrivals.setdefault(node, Arrival(at, node, event, position))
     return rumors
+
+
+def collect_removals(stream: Iterable[Record]) -> dict[str, dict[str, int]]:
+    """Return when each node stopped spreading each rumor for good, by the text of its value."""
+    removals: dict[str, dict[str, int]] = {}
+    for at, node, seen, _ in stream:
+        kind = kind_of(seen)
+        if kind not in ("Learned", "Removed"):
+            continue
+        removed = removals.setdefault(str(field_of(seen, "rumor")), {})
+        if kind == "Removed":
+            removed.setdefault(node, at)
+        else:  # a node that has forgotten a rumor can be infected again
+            removed.pop(node, None)
+    return removals

@@ -37,7 +37,7 @@ from splitbrain.sim.check.observation_kinds import (
     is_hashable,
     is_routine,
 )
-from splitbrain.sim.check.rumors import Rumor, collect_rumors
+from splitbrain.sim.check.rumors import Rumor, collect_removals, collect_rumors
 from splitbrain.sim.check.stream import STOPS, NodeEvent, Record
 from splitbrain.sim.check.suspicions import (
     Outputs,
@@ -179,6 +179,11 @@ class RunFacts:
     def rumors(self) -> dict[str, Rumor]:
         """The rumors and their arrivals."""
         return collect_rumors(_only(("Learned",), self.honest))
+
+    @cached_property
+    def rumor_removals(self) -> dict[str, dict[str, int]]:
+        """When each node stopped spreading a rumor, by the keys of `rumors`."""
+        return collect_removals(_only(("Learned", "Removed"), self.honest))
 
     @cached_property
     def transactions(self) -> dict[Any, Transaction]:

@@ -87,3 +87,12 @@ def test_coverage_counts_the_nodes_that_know_a_rumor():
     [rumor] = coverage["rumors"]
     assert (rumor["rumor"], rumor["nodes"], rumor["t"]) == ("first", ["n1", "n3"], [10, 25])
     assert (coverage["nodes"], coverage["left_out"]) == (3, 0)
+
+
+def test_coverage_says_when_a_node_is_removed_unless_it_is_infected_again():
+    learned = {"$": "Learned", "rumor": "first"}
+    removed = {"$": "Removed", "rumor": "first"}
+    steps = [(10, "n1", learned), (20, "n2", learned), (25, "n3", learned)]
+    steps += [(30, "n1", removed), (40, "n2", removed), (50, "n2", learned)]
+    [rumor] = series_of(*steps, end_us=90)["coverage"]["rumors"]
+    assert rumor["removed"] == {"n1": 30}

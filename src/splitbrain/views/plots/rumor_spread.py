@@ -63,7 +63,7 @@ def _spreads(run: RunView) -> dict[str, Spread]:
     nodes = max([len(run.nodes), *(len(one.arrivals) for one in rumors)])  # some may have joined
     return {
         name: measure_spread(((one.at_us, one.node) for one in arrivals), nodes)
-        for name, arrivals in rumors
+        for name, arrivals, _ in rumors
     }
 
 

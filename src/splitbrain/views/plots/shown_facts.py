@@ -60,10 +60,11 @@ class PairSuspicions(NamedTuple):
 
 
 class NamedRumor(NamedTuple):
-    """A rumor's text, and when it first reached each node, in order."""
+    """A rumor's text, when it first reached each node, in order, and when each was removed."""
 
     name: str
     arrivals: Sequence[Arrival]
+    removed_us: Mapping[str, int]
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,8 +97,12 @@ class ShownFacts:
     def rumors_until(self, end_us: int) -> list[NamedRumor]:
         """Return the rumors that have started by ``end_us``, with their arrivals until then."""
         return [
-            NamedRumor(name, [one for one in arrivals if one.at_us <= end_us])
-            for name, arrivals in self.rumors
+            NamedRumor(
+                name,
+                [one for one in arrivals if one.at_us <= end_us],
+                {node: at_us for node, at_us in removed_us.items() if at_us <= end_us},
+            )
+            for name, arrivals, removed_us in self.rumors
             if arrivals[0].at_us <= end_us
         ]
 
@@ -162,11 +167,10 @@ def _name_facts(record: RunRecord) -> ShownFacts:
 
 
 def _name_rumors(facts: RunFacts) -> list[NamedRumor]:
-    rumors = facts.rumors.values()
-    names = distinct_names(one.value for one in rumors)
+    names = distinct_names(one.value for one in facts.rumors.values())
     return [
-        NamedRumor(name, list(one.arrivals.values()))
-        for name, one in zip(names, rumors, strict=True)
+        NamedRumor(name, list(one.arrivals.values()), facts.rumor_removals[key])
+        for name, (key, one) in zip(names, facts.rumors.items(), strict=True)
     ]
 
 

@@ -96,19 +96,20 @@ class SeriesCollector:
 def _coverage(run: RunView, first_event: int) -> dict[str, Any] | None:
     """Return the gossip chart's data: which nodes learned each rumor, when, and in which events.
 
-    Returns None if no node learned a rumor.
+    ``removed`` says when each node stopped spreading it. Returns None if no node learned a rumor.
     """
     if not (started := run.facts.rumors_until(run.end_us)):
         return None
-    nodes = {*run.nodes, *(one.node for _, arrivals in started for one in arrivals)}
+    nodes = {*run.nodes, *(one.node for rumor in started for one in rumor.arrivals)}
     rumors = [
         {
             "rumor": name,
             "nodes": [one.node for one in arrivals],
             "t": [one.at_us for one in arrivals],
             "events": [one.event - first_event for one in arrivals],
+            "removed": dict(removed_us),
         }
-        for name, arrivals in started[:MAX_RUMORS]
+        for name, arrivals, removed_us in started[:MAX_RUMORS]
     ]
     return {"nodes": len(nodes), "rumors": rumors, "left_out": len(started) - len(rumors)}
 

@@ -52,7 +52,7 @@ def _items(facts: ShownFacts, end_us: int) -> Iterator[_Item]:
     for name, _, doubts in facts.transactions:
         for doubt in doubts:
             yield _Item("doubt", doubt.start.node, name, (doubt.start.at_us, doubt.until_us))
-    for name, arrivals in facts.rumors:
+    for name, arrivals, _ in facts.rumors:
         for arrival in arrivals:
             yield _Item("rumor", arrival.node, name, (arrival.at_us, None))
     for tenure in facts.tenures_until(end_us):

@@ -13,7 +13,8 @@ const node = (name) => {
   const known = rumors().filter((one) => one.nodes.slice(0, one.count).includes(name));
   const names = known.map(({ rumor }) => rumor).join(' ');
   const text = known.length === 1 ? `has ${sb.short(names, MAX_NAMES)}` : names.length > MAX_NAMES ? `has ${known.length}` : names;
-  return { lines: [text], tone: known.at(-1)?.tone };
+  const isRemoved = known.length > 0 && known.every(({ removed }) => removed[name] <= sb.now);
+  return isRemoved ? { lines: ['removed', text], tone: 'muted' } : { lines: [text], tone: known.at(-1)?.tone };
 };
 
 /** A message carries the rumors in its field `rumors`, or else those that any field contains. */

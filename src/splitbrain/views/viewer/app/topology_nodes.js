@@ -13,6 +13,12 @@ const known = (name) =>
     return at >= 0 && t[at] <= sb.now;
   });
 
+/** Whether a node has stopped spreading every rumor that it knows. */
+const isRemoved = (name) => {
+  const rumors = known(name);
+  return rumors.length > 0 && rumors.every(({ removed }) => removed[name] <= sb.now);
+};
+
 const isServer = (node) => !sb.run.header.nodes || node < sb.run.header.nodes.length;
 
 /** What a node is at the moment, for those who listen. */
@@ -24,6 +30,7 @@ topology.words = (node) => {
   if (next) parts.push(`next timer ${sb.short(next.timer, 40)} in ${sb.duration(Math.max(0, next.due_us - sb.now))}`);
   const rumors = known(sb.run.nodes[node]);
   if (rumors.length) parts.push(`knows ${rumors.map(({ rumor }) => rumor).join(', ')}`);
+  if (isRemoved(sb.run.nodes[node])) parts.push('removed');
   return parts.filter(Boolean).join(', ') || 'up';
 };
 
@@ -47,13 +54,14 @@ topology.drawNode = (pen, node) => {
   const around = sb.px(hasTimers(node) ? 13 : 2);
   if (sb.marked.has(name)) circle(pen, x, y, around + size + sb.px(3), sb.color('mark'), 3);
   if (sb.selection?.node === name || sb.node[sb.cursor] === node) circle(pen, x, y, around + size, sb.color('accent'), sb.selection?.node === name ? 2.5 : 1.2);
-  if (size >= 9) label(pen, { name, x, y, size, role, term, up, paused });
+  if (size >= 9) label(pen, { name, x, y, size, role, term, leader, up, paused });
 };
 
 const fill = (name, { role, leader, up }) => {
   if (!up) return sb.faded('crash', 0.12);
   if (role === 'leader') return sb.color(`owner/${leader}`);
   if (leader) return sb.faded(`owner/${leader}`, 0.22);
+  if (isRemoved(name)) return sb.color('muted');
   return known(name).length ? sb.faded('ok', 0.4) : sb.color('paper');
 };
 
@@ -92,8 +100,8 @@ const drawTimers = (pen, node, x, y, size) => {
   });
 };
 
-const label = (pen, { name, x, y, size, role, term, up, paused }) => {
-  const solid = up && role === 'leader';
+const label = (pen, { name, x, y, size, role, term, leader, up, paused }) => {
+  const solid = up && (role === 'leader' || (!leader && isRemoved(name)));
   const sign = !up ? '✕' : paused ? '‖' : role ? sb.letter(role) : '';
   const both = sign && size > sb.px(16);
   pen.font = sb.font(12, 700);
@@ -109,7 +117,8 @@ const label = (pen, { name, x, y, size, role, term, up, paused }) => {
 
 topology.legend = () => {
   const parts = sb.letters(sb.run.nodes.map((_, node) => sb.role(node, sb.cursor).role));
-  if (sb.run.series?.coverage) parts.push('filled: knows a rumor');
+  if (sb.run.series?.coverage) parts.push('green: knows a rumor');
+  if (sb.run.nodes.some(isRemoved)) parts.push('grey: removed (knows it, but has stopped spreading it)');
   if (sb.run.series?.suspicion) parts.push('dashed arrow: presumes dead');
   if (sb.run.nodes.some((_, node) => hasTimers(node) && sb.timers(node, sb.cursor).length)) parts.push('arcs: pending timers');
   if (sb.flying(sb.cursor).length) parts.push('open arrow: still in flight at the end');
