@@ -145,10 +145,39 @@ def test_plotted_phi_reaches_the_threshold_when_the_detector_suspects(browser, f
         assert "φ" not in teacher.sees("n3")
 
 
+HIDDEN_PART_OF_TOP_ENTRY = """() => {
+  const list = document.querySelector('.lines');
+  const { top } = list.getBoundingClientRect();
+  const boxes = [...list.children].map((item) => item.getBoundingClientRect());
+  return top - boxes.find(({ bottom }) => bottom > top + 1).top;
+}"""
+
+
+def test_full_narration_begins_with_a_whole_entry_and_names_no_hidden_client(browser):
+    with playing(browser, "raft") as teacher:
+        teacher.slide("Time", 400)
+        teacher.choose("n4", "Isolate")
+        teacher.choose("n4", "Request")
+        teacher.page.set_viewport_size({"width": 390, "height": 780})  # so that entries wrap
+        for ms in range(600, 2200, 200):
+            teacher.slide("Time", ms)
+            assert abs(teacher.page.evaluate(HIDDEN_PART_OF_TOP_ENTRY)) <= 1
+        assert teacher.page.locator(".lines").evaluate("list => list.scrollTop") > 0
+        assert "the write x=1 at n4 is not confirmed within 150ms" in teacher.reads()
+        assert "c4" not in teacher.reads()
+
+
+def test_crashed_monitor_has_a_blank_row(browser):
+    with playing(browser, "heartbeat") as teacher:
+        teacher.choose("n2", "Crash")
+        assert teacher.reads(".state [data-key=n2]").split() == ["n2", "crashed"]
+        assert "crashed" in teacher.reads(".state [data-key=n2] [role=rowheader]")
+
+
 def test_request_reaches_an_added_raft_server(browser):
     with playing(browser, "raft", {"nodes": [*"abcdef"]}) as teacher:
         teacher.choose("f", "Request")
-        assert "Put(x, 1) at c6, first sent to f," in teacher.reads()
+        assert "the write x=1 at f " in teacher.reads()
 
 
 @pytest.mark.long

@@ -51,12 +51,13 @@ def test_each_removed_rule_stops_at_its_forbidden_step_and_then_at_the_violation
                 step["does"],
                 step["would"],
             ]
-            if teacher.page.locator(".violation").count() == 0:  # the step itself may violate
-                teacher.page.keyboard.press("Space")
-                assert next_stop(teacher) > step["us"]
-            assert teacher.page.evaluate(
-                "splitbrain.now === splitbrain.run.guarantees.violation.us"
-            )
+            assert teacher.reads(".rules p") == rule.situation
+            assert teacher.page.locator(".violation, .moment, .violator").count() == 0
+            teacher.page.keyboard.press("Space")
+            stopped_us = next_stop(teacher)
+            violated_us = teacher.page.evaluate("splitbrain.run.guarantees.violation.us")
+            # If the step itself violates, the second stop follows a microsecond later.
+            assert stopped_us == max(violated_us, step["us"] + 1)
             assert step["does"] in teacher.reads()
             assert rule.removed in teacher.reads(".rules")
             assert "Violated" in teacher.reads(".violation[role=alert]")
@@ -68,6 +69,20 @@ def test_each_removed_rule_stops_at_its_forbidden_step_and_then_at_the_violation
         assert rule.restored in teacher.reads(".rules")
         assert teacher.page.locator(".violation").count() == 0
         assert "✗" not in teacher.reads(".guarantees")
+
+
+def test_commit_without_all_votes_names_its_messages_and_the_node_that_aborts(browser):
+    with playing(browser, "two-phase-commit") as teacher:
+        remove(teacher, "Commit only if all vote yes")
+        next_stop(teacher)
+        assert "but not n4" not in teacher.reads()
+        skip_to(teacher, 290_000)
+        assert "but not n4" in teacher.reads()
+        decision = teacher.page.get_by_role("button", name="Decide from n1 to n2: commit")
+        assert decision.text_content() == "Decide · commit"
+        assert "votes no" not in teacher.reads()
+        skip_to(teacher, 310_000)
+        assert "n4 votes no and aborts T1, which n1 has committed" in teacher.reads()
 
 
 def test_student_sees_the_removed_rule_but_cannot_act(browser):

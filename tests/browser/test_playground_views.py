@@ -224,7 +224,14 @@ def test_gossip_table_shows_the_chosen_nodes_counters_and_suspicions(browser):
             cells = teacher.page.locator(f".state [data-key={member}] .cell b").all_inner_texts()
             age_s = (14e6 - monitor.watched[member].estimators["fixed"].last_us) / 1e6
             opinion = "suspects" if member == "n3" else "trusts"
-            assert cells == [str(list(counter)), f"{age_s:.1f} s ago", opinion]
+            _, heartbeats = counter
+            assert cells == [str(heartbeats), f"{age_s:.1f} s ago", opinion]
+        teacher.choose("n3", "Restart")
+        teacher.slide("Time", 22_000)
+        assert "generation 2" in teacher.reads(".state [data-key=n3]")
+        teacher.choose("n2", "Crash")
+        assert teacher.reads(".state h2") == "The table of n2, crashed"
+        assert not any(teacher.page.locator(".state .cell").all_inner_texts())
 
 
 def test_gossip_table_of_an_accrual_detector_comes_with_phi(browser):

@@ -264,13 +264,25 @@ const narration = () => {
 
 let latestLine = '';
 
+const bottomOf = (item) => item.offsetTop + item.offsetHeight;
+
+/** Returns the least scroll position that shows the end of `item` and begins with a whole entry. */
+const scrollTopFor = (list, item) => {
+  const least = bottomOf(item) - list.clientHeight - 1; // offsets are rounded
+  return Math.min(item.offsetTop, [...list.children].find(({ offsetTop }) => offsetTop >= least)?.offsetTop ?? Infinity);
+};
+
 /** Scrolls a new line into view, and otherwise leaves the list where the reader has put it. */
 const revealLatest = (list) => {
   const line = [...list.querySelectorAll('li:not(.later)')].at(-1) ?? list.firstChild;
-  const state = `${list.clientWidth} ${line?.textContent}`;
+  const last = list.lastElementChild;
+  const state = line && `${list.clientWidth} ${list.clientHeight} ${bottomOf(last)} ${line.textContent}`;
   if (!line || state === latestLine) return;
   latestLine = state;
-  list.scrollTop = Math.min(line.offsetTop, Math.max(list.scrollTop, line.offsetTop + line.offsetHeight - list.clientHeight));
+  // Without spare room under the last entry, the list could not scroll far enough to begin with a whole one.
+  const lastTop = scrollTopFor(list, last);
+  list.style.setProperty('--spare', `${lastTop > 0 ? Math.max(0, lastTop + list.clientHeight - bottomOf(last)) : 0}px`);
+  list.scrollTop = Math.min(line.offsetTop, Math.max(list.scrollTop, scrollTopFor(list, line)));
 };
 
 const draw = () => {

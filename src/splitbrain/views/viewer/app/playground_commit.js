@@ -83,10 +83,11 @@ const node = (name) => {
   return { lines: [role(name), color && outcome], tone: color, badge, badgeTone: 'ink' };
 };
 
-/** A decision says yes or no, although it is no reply. */
+/** A decision is marked like an answer, although it is no reply. Its word is commit or abort, so that it is not taken for a vote. */
 const message = (value) => {
   const name = txName(value?.tx);
-  return { answers: true, fields: name && { tx: name } };
+  const decision = typeof value?.commit === 'boolean' ? (value.commit ? 'commit' : 'abort') : undefined;
+  return { answers: true, answerWord: decision, detail: decision, fields: name && { tx: name } };
 };
 
 const transact = (at, refusing) => {

@@ -50,12 +50,19 @@ const suspectingDetectors = (peer) => {
   return names.length > 0 && `suspected by ${sb.short(names[0], 10)}`;
 };
 
+/** Returns 'crashed' or 'paused' if a node is not running. */
+const stoppage = (name) => {
+  const { up, paused } = sb.life(name, sb.cursor);
+  if (!up) return 'crashed';
+  return paused ? 'paused' : null;
+};
+
 /** Draws a monitor's opinion of a peer. The meter is the monitor's next timer that names the peer. */
 const opinion = (monitor, peer, detail, roomy = true) => {
   const { up, paused } = sb.life(monitor, sb.cursor);
-  if (!up) return cell('', 'muted', null, roomy && 'crashed');
+  if (!up) return cell('', 'faint'); // a word here would seem to be about the peer
   if (suspects(monitor, peer)) return cell('solid', 'fail', roomy ? 'suspects' : '✕', detail);
-  if (paused) return cell('', 'muted', null, roomy && 'paused');
+  if (paused) return cell('', 'muted', roomy ? 'trusts' : '✓');
   const timeout = sb.timers(monitor, sb.cursor).find(({ timer }) => Object.values(unwrap(timer) ?? {}).includes(peer));
   const part = timeout ? (sb.now - timeout.set_us) / (timeout.due_us - timeout.set_us || 1) : 0;
   return cell('meter', 'ink', roomy ? 'trusts' : '✓', detail, { style: { '--part': `${100 * part}%` } });
@@ -80,9 +87,9 @@ const matrix = () => {
   const [monitors, peers] = [ofKinds(series().pairs.map(({ monitor }) => monitor)), ofKinds(series().pairs.flatMap(({ monitor, peer }) => [monitor, peer]))];
   const isTight = sb.narrow.matches || monitors.some((name) => name.length > 4);
   const roomy = peers.length <= (isTight ? ROOMY - 1 : ROOMY);
-  const one = (monitor, peer) => (hasContact(monitor, peer) ? opinion(monitor, peer, roomy && silence(monitor, peer), roomy) : cell('', 'muted', null, roomy && 'no contact'));
+  const one = (monitor, peer) => (hasContact(monitor, peer) || stoppage(monitor) === 'crashed' ? opinion(monitor, peer, roomy && silence(monitor, peer), roomy) : cell('', 'muted', null, roomy && 'no contact'));
   const head = (peer) => (roomy && peer.length <= 3 ? `about ${peer}` : shortName(peer, roomy ? 7 : 4));
-  return grid(peers.map(head), monitors.map((monitor) => [monitor, peers.map((peer) => monitor !== peer && one(monitor, peer))]), { compact: !roomy });
+  return grid(peers.map(head), monitors.map((monitor) => [monitor, peers.map((peer) => monitor !== peer && one(monitor, peer)), monitors.length <= ROOMY && stoppage(monitor)]), { compact: !roomy });
 };
 
 // -- φ ------------------------------------------------------------------------------------------
@@ -188,19 +195,38 @@ const lastChange = (name, member) => {
   return events[sb.lastAtMost(events, sb.cursor)];
 };
 
+/** Returns an entry's [count, remark]. A node with a `generation` keeps (generation, heartbeats), and counts anew after a restart. */
+const counterWords = (entry) => {
+  const hasGenerations = nodes().some((name) => 'generation' in sb.viewParts.fields(name));
+  if (!hasGenerations || entry?.length !== 2 || !entry.every?.(Number.isInteger)) return [sb.short(entry, 16), null];
+  const [generation, heartbeats] = entry;
+  return [String(heartbeats), generation > 1 ? `generation ${generation}` : null];
+};
+
+/** Lists the table in a message as the panel does, by member. */
+const tableFields = (value) => {
+  const entries = [...tableOf(value ?? {})].map(([member, entry]) => {
+    const [count, remark] = counterWords(entry);
+    return remark ? `${member}: ${count} (${remark})` : `${member}: ${count}`;
+  });
+  return entries.length ? { fields: { table: entries.join(', ') } } : {};
+};
+
 const tableRow = (member) => {
+  if (stoppage(observer()) === 'crashed') return [cell('', 'faint'), cell('', 'faint'), cell('', 'faint')];
   const entry = tableOf(state(observer())).get(member);
   if (entry === undefined) return [cell('', 'muted', null, 'no entry'), cell('', 'faint'), opinion(observer(), member)];
   const event = lastChange(observer(), member);
   const source = sb.run.nodes[sb.src[event]];
   const rose = cell('', 'ink', `${sb.time(sb.now - sb.t[event], 1)} ago`, source && `via ${source}`);
-  return [cell('', 'ink', sb.short(entry, 16)), rose, opinion(observer(), member)];
+  return [cell('', 'ink', ...counterWords(entry)), rose, opinion(observer(), member)];
 };
 
 const gossipTable = (levels) => ({
-  get title() { return `The table of ${observer()}`; },
+  get title() { return [`The table of ${observer()}`, stoppage(observer())].filter(Boolean).join(', '); },
   note: 'A counter that rises is a heartbeat, whoever relays it.',
-  suggestion: 'A counter is [generation, heartbeats]. Crash a node, and watch its counter stand still.',
+  suggestion: 'Crash a node, and watch its counter stand still.',
+  message: tableFields,
   choices: (name) => [name !== observer() && ['Show its table', () => observe(name)]],
   node: (name) => observedNode(name, levels?.level),
   state: () => grid(['counter', 'last rose', 'opinion'], nodes().filter((name) => name !== observer()).map((member) => [member, tableRow(member)])),

@@ -158,7 +158,7 @@ const placeMarkers = (messages, space) => {
       markers.set(message, stepAside(message, r, FAR, (shape) => isClear(shape, others)) ?? stepAside(message, r, [0], () => true));
     });
   }
-  for (const message of [...moving.filter(({ look }) => look.answer), ...lost]) {
+  for (const message of [...moving.filter(({ look }) => look.answer && !look.answerWord), ...lost]) {
     const others = obstacles(message, [...markers.keys()].filter((one) => one !== message));
     const place = (r) => stepAside(message, r, NEAR, (shape) => space.contains(shape) && isClear(shape, others));
     const large = place(message.lost ? LOST_RADIUS : 17 * markScale());
@@ -185,7 +185,7 @@ const packet = (message, { at, r, hasText }, box, text) => {
   return el(
     'g', {
       class: `packet ${hollow ? 'hollow' : ''} ${look.isRoutine ? 'routine' : ''} ${answer ?? ''}`, transform: `translate(${at})`, style: { color: sb.color(tone) },
-      ...pressable(key, answer ? `${title}: ${answer}` : title, (element) => openMenu(element, menu)),
+      ...pressable(key, answer ? `${title}: ${look.answerWord ?? answer}` : title, (element) => openMenu(element, menu)),
     },
     el('circle', { class: 'target', r: 22 }),
     el('polygon', { points: `${0.6 * r},${-0.8 * r} ${tipOf(message, r)},0 ${0.6 * r},${0.8 * r}`, transform: `rotate(${degrees})` }),

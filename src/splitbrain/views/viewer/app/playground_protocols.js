@@ -2,7 +2,8 @@
 //   title, note, state(): the panel beside the picture     suggestion: what to try in a playground
 //   node(name): {lines, tone, badge, badgeTone}            timer(name), timerKey: the timer drawn as an arc
 // and optionally:
-//   message(value): {detail, tone, hollow, answers, isRoutine, fields}: a routine one has no label, and `fields` replace its own in its menu
+//   message(value): {detail, tone, hollow, answers, answerWord, isRoutine, fields}: a routine one has no label,
+//     `answerWord` replaces yes or no, and `fields` replace its own in its menu
 //   messageKey, key: entries of the legend
 //   refusal(step, request, fields): why that step said no, given the fields of its node after it
 //   fields: those in a node's menu                         actions(name), timeouts(name): [label, action]
