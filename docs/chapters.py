@@ -14,7 +14,7 @@ from typing import Any
 
 from docs.screens import browser, screenshot
 from splitbrain.classroom.lessons.catalogue import NAMES, lesson
-from splitbrain.classroom.lessons.runner import figure, guide, play
+from splitbrain.classroom.lessons.runner import guide, play
 from splitbrain.views.viewer.page import write_page
 
 SIZES = {"projector": (1920, 1080), "laptop": (1366, 768), "phone": (390, 638)}
@@ -38,10 +38,9 @@ def capture_lesson(chromium: Any, name: str, folder: Path) -> Iterator[Path]:
     """Save the screenshots of one lesson and yield their paths."""
     definition = lesson(name)
     scene = play(definition)
-    number = None if definition.number is None else figure(definition.number)
     with tempfile.TemporaryDirectory() as scratch:
         file = Path(scratch) / "lesson.html"
-        write_page(scene.run, file, guide=guide(definition, scene, number=number))
+        write_page(scene.run, file, guide=guide(definition, scene))
         for size, (width, height) in SIZES.items():
             page = chromium.new_page(
                 viewport={"width": width, "height": height},

@@ -10,7 +10,7 @@ import pytest
 
 from docs.chapters import SIZES, views
 from splitbrain.classroom.lessons.catalogue import NAMES, lesson
-from splitbrain.classroom.lessons.runner import guide, measure_number, play
+from splitbrain.classroom.lessons.runner import guide, play
 from tests.browser.conftest import Open
 
 pytestmark = pytest.mark.slow
@@ -26,8 +26,7 @@ def shown(name: str) -> tuple[Any, Any]:
     """Return a lesson's run and its guide."""
     one = lesson(name)
     scene = play(one)
-    number = None if one.number is None else measure_number(one.number)
-    return scene.run, guide(one, scene, number=number)
+    return scene.run, guide(one, scene)
 
 
 def opened(open_page: Open, name: str, size: str) -> Any:

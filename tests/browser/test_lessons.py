@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from splitbrain.classroom.lessons.catalogue import NAMES, lesson
-from splitbrain.classroom.lessons.runner import guide, measure_number, play
+from splitbrain.classroom.lessons.runner import guide, play
 from tests.browser.conftest import drawn
 from tests.tiers import long_except
 
@@ -28,8 +28,7 @@ DIAGRAM, OVERVIEW = ["diagram", 40], ["overview", 0]
 def test_lesson_can_be_completed_by_keyboard(open_page: Any, name: str) -> None:
     one = lesson(name)
     scene = play(one)
-    assert one.number is not None
-    way = guide(one, scene, number=measure_number(one.number))
+    way = guide(one, scene)
     page = open_page(scene.run, data={"guide": way}, reduced_motion="reduce")
     for chapter in way.chapters:
         page.wait_for_function(
@@ -42,8 +41,7 @@ def test_lesson_can_be_completed_by_keyboard(open_page: Any, name: str) -> None:
             assert reported.split()[0] == chapter.question.why.split()[0]
         if chapter is not way.chapters[-1]:
             page.keyboard.press("PageDown")
-    assert page.locator(".guide .claim p").first.inner_text() == way.claim.split("\n")[0]
-    assert page.locator(".guide .number dd").all_inner_texts() == list(way.number or ())
+    assert page.locator(".guide .told > :last-child").inner_text() == way.claim
     page.keyboard.press("PageDown")
     assert page.locator(".guide .terms dt").count() == len(one.terms)
     assert page.locator(".guide .sources li").all_inner_texts() == list(way.sources)
@@ -69,6 +67,21 @@ def test_later_events_are_hidden_until_the_answer(open_page: Any) -> None:
         True,
         True,
     ]
+    page.close()
+
+
+def test_gossip_lesson_tells_removed_nodes_from_infective_ones(open_page: Any) -> None:
+    one = lesson("gossip-spread")
+    scene = play(one)
+    page = open_page(scene.run, data={"guide": guide(one, scene)}, reduced_motion="reduce")
+    page.keyboard.press("5")  # a chapter without a question, which would cover the later events
+    for us in (4_000_000, scene.run.end_us):
+        page.evaluate("us => splitbrain.goTime(us)", us)
+        words = page.evaluate("splitbrain.run.nodes.map((_, at) => splitbrain.topology.words(at))")
+        nodes = scene.run.scenario.nodes
+        shown = {node for node, text in zip(nodes, words, strict=True) if "removed" in text}
+        assert shown == {node for at, node, _, _ in scene.observations("Removed") if at <= us}
+    assert shown
     page.close()
 
 

@@ -51,7 +51,7 @@ def test_the_page_has_the_chapters_of_the_chosen_length(
         "The fifth messenger",
         "Dawn",
     ]
-    assert guide["number"][0] == "6.56 %"
+    assert guide["number"] is None and guide["claim"].endswith("attack together.")
 
 
 @pytest.mark.slow

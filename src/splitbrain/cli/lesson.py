@@ -158,7 +158,7 @@ def command(
         from splitbrain.classroom.lessons.handouts import notes
         from splitbrain.classroom.lessons.runner import play
 
-        walkthrough = _prepare_lesson(chosen, int(minutes), changes, seed)[2] if as_text else None
+        walkthrough = _prepare_lesson(chosen, int(minutes), changes, seed)[1] if as_text else None
         for_teacher = list(notes(chosen, play(chosen, changes, seed), changes)) if as_notes else []
         _print_handout(chosen, walkthrough, for_teacher, as_json=as_json)
         return
@@ -202,29 +202,24 @@ def _default_page(name: str) -> Path:
 
 def _prepare_lesson(
     lesson: Lesson, minutes: int, changes: tuple[str, ...], seed: int | None
-) -> tuple[Scene, tuple[str, str] | None, Guide]:
-    """Run a lesson's scenario and collect the content of its page.
-
-    Return (viewer data, comparison, explanatory text). The comparison is optional: it pairs a
-    result from a published paper with the value that splitbrain measures.
-    """
-    from splitbrain.classroom.lessons.runner import guide, measure_number, play
+) -> tuple[Scene, Guide]:
+    """Run a lesson's scenario, and return the run with its chapters."""
+    from splitbrain.classroom.lessons.runner import guide, play
 
     scene = play(lesson, changes, seed)
-    number = None if lesson.number is None else measure_number(lesson.number)
-    walkthrough = guide(lesson, scene, minutes=minutes, changes=changes, number=number)
-    return scene, number, walkthrough
+    return scene, guide(lesson, scene, minutes=minutes, changes=changes)
 
 
 def _write(
     lesson: Lesson, page: Path, minutes: int, changes: tuple[str, ...], seed: int | None
 ) -> dict[str, Any]:
     """Write the lesson's page, and return a JSON description of it."""
-    from splitbrain.classroom.lessons.runner import check_claim, fill_text
+    from splitbrain.classroom.lessons.runner import check_claim, fill_text, measure_number
     from splitbrain.classroom.lessons.variants import variant_pages
     from splitbrain.cli.view import write_view
 
-    scene, number, walkthrough = _prepare_lesson(lesson, minutes, changes, seed)
+    scene, walkthrough = _prepare_lesson(lesson, minutes, changes, seed)
+    number = None if lesson.number is None else measure_number(lesson.number)
     at, variants = {"event": walkthrough.chapters[0].event or 0}, variant_pages(lesson, walkthrough)
     write_view(scene.run, page, guide=walkthrough, at=at, variants=variants)
     return {

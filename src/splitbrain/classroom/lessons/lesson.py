@@ -75,11 +75,11 @@ class Knob:
 
 @dataclass(frozen=True, slots=True)
 class Number:
-    """A quantity that a lesson measures and compares with a reference value.
+    """A quantity that the teacher's notes measure and compare with a reference value.
 
     Attributes:
         says: A description of the quantity.
-        rows: A function that runs the measurements and yields comparison rows; the lesson shows the
+        rows: A function that runs the measurements and yields comparison rows; the notes show the
             first row. If its argument is true, the function runs fewer trials.
         source: The origin of the reference value, or "Calculated" if no paper states it.
     """

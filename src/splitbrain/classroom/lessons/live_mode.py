@@ -13,7 +13,7 @@ from itertools import takewhile
 
 from splitbrain.classroom.lessons.exercise import exercise_of, grade_attempt, read_attempt, rules
 from splitbrain.classroom.lessons.lesson import Lesson
-from splitbrain.classroom.lessons.runner import check_claim, fill_text, guide, measure_number
+from splitbrain.classroom.lessons.runner import check_claim, fill_text, guide
 from splitbrain.classroom.lessons.scene import Scene, last_start_event
 from splitbrain.classroom.lessons.variants import variant_pages
 from splitbrain.classroom.live.session import Branch
@@ -39,7 +39,6 @@ class LiveLesson:
         self, lesson: Lesson, run: RunResult, minutes: int, changes: Sequence[str] = ()
     ) -> None:
         self._lesson, self._scene = lesson, Scene(run)
-        self._number = None if lesson.number is None else measure_number(lesson.number)
         self._minutes, self._changes = minutes, changes
         self._guide = self._guide_of(self._scene)
 
@@ -49,9 +48,7 @@ class LiveLesson:
         return variant_pages(self._lesson, self._guide)
 
     def _guide_of(self, scene: Scene) -> Guide:
-        return guide(
-            self._lesson, scene, minutes=self._minutes, changes=self._changes, number=self._number
-        )
+        return guide(self._lesson, scene, minutes=self._minutes, changes=self._changes)
 
     def __call__(self, branch: Branch, run: RunResult) -> tuple[Guide, Finding]:
         scene = Scene(run)
@@ -84,8 +81,8 @@ class LiveLesson:
             event=scene.events[-1]["id"],
             window_us=2 * scene.run.end_us,
         )
-        claim = fill_text(self._lesson.claim)  # omit the measurement, which is for the original run
-        return replace(self._guide, claim=claim, chapters=(*kept, last), number=None)
+        claim = fill_text(self._lesson.claim)
+        return replace(self._guide, claim=claim, chapters=(*kept, last))
 
     def _before(self, chapter: Chapter, us: int) -> bool:
         return chapter.event is not None and self._scene.events[chapter.event]["t"] < us

@@ -97,6 +97,9 @@ def guide(
 
     If the run no longer demonstrates the claim, the lesson text would be wrong. The guide then only
     describes ``changes`` and their outcome.
+
+    The guide ends on the lesson's claim. The commands leave its measurement to the teacher's notes;
+    to show that too, pass the result of `measure_number` as ``number``.
     """
     verdict = check_claim(lesson, scene)
     chapters: list[Chapter] = []
