@@ -11,6 +11,4 @@ faults       draws frequent faults of a few kinds
 host_faults  draws the faults of clocks and disks
 departures   keeps shrinking within the assumptions
 generator    puts these together behind `Scenario.for_seed`
-
-After a run, ``late_detection`` lengthens it if it ended before a crash was detected.
 """

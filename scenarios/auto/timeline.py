@@ -16,10 +16,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from splitbrain.scenarios.auto.late_detection import TIMEOUT_PER_GAP
 from splitbrain.scenarios.auto.load import Load, must_stop_traffic
 from splitbrain.scenarios.auto.pilot import Pilot
 from splitbrain.scenarios.auto.sampling import Sampler
+from splitbrain.scenarios.checks.late_detection import TIMEOUT_PER_GAP
 from splitbrain.scenarios.traffic.client_nodes import NodeTraffic
 from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
 from splitbrain.sim.faults.plan import Plan

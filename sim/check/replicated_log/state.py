@@ -7,7 +7,6 @@ from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from splitbrain.protocols.clients.messages import Request
 from splitbrain.sim.check.replicated_log.machines import MachineRecord
 from splitbrain.sim.check.result import Obligation
 
@@ -153,8 +152,9 @@ class ClusterRecord:
                 term = self.committed[index].term
             entry, term = by_term.get(term) or by_term[max(by_term)]
             request = getattr(entry, "command", None)
-            if isinstance(request, Request):
-                calls.append(request.command)
+            call = getattr(request, "command", None)  # a no-op or a configuration has none
+            if call is not None:
+                calls.append(call)
         return calls[::-1]
 
     def count_step_and_prune(self, kind: int = 0) -> None:
