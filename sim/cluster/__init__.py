@@ -92,6 +92,7 @@ class Cluster:
         self.byzantine: dict[NodeId, None] = {}  # Byzantine nodes and their twins
         self.observers: list[Observer] = []
         self.history: list[OperationRecord] = []
+        self.refused_operations: set[int] = set()  # the ids of those invoked at a crashed node
         self.on_complete: list[Completed] = []
         self.lifecycle: list[tuple[int, NodeId, str]] = []  # (time, node, kind such as "crash")
         # When each `on_start` ran. On a slow, paused or real node, it lags the start of the node.

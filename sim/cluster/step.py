@@ -219,6 +219,7 @@ def invoke(node: NodeState, operation: int, call: object, cause: int = -1) -> No
     elif node.up:
         deliver_or_queue(node, Invoke(operation, call), cause)
     else:
+        node.cluster.refused_operations.add(operation)
         node.cluster.complete_operation(operation, Outcome("fail", f"{node.id} is down"))
 
 

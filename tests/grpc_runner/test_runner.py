@@ -69,6 +69,22 @@ def test_nodes_start_from_the_initial_durable_state_of_the_scenario():
 
 @pytest.mark.slow
 @pytest.mark.realtime
+def test_an_operation_at_a_crashed_node_is_refused_and_a_failure_at_a_live_one_is_not():
+    ask = {"invoke": "Ask", "at": "500ms"}
+    scenario = {
+        "protocol": "tests.views.plots.refuser:Refuser",
+        "nodes": 2,
+        "workload": [{**ask, "node": "n1"}, {**ask, "node": "n2"}],
+        "faults": [{"at": "0s", "crash": "n2"}],
+        "duration": "1500ms",
+    }
+    run = sb.run(scenario, on="grpc")
+    assert {one.node: one.outcome.kind for one in run.history} == {"n1": "fail", "n2": "fail"}
+    assert [run.history[number].node for number in run.cluster.refused_operations] == ["n2"]
+
+
+@pytest.mark.slow
+@pytest.mark.realtime
 def test_default_grace_detects_a_real_node_that_crashes_at_once():
     """The grace is 600 ms here. As a fixed default of 10 s, it would miss the bound."""
     scenario = {

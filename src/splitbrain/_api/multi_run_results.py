@@ -71,7 +71,7 @@ class BatchResult(CheckedResult):
         return f"<{type(self).__name__} {self.many.name}: {verdict.verdict}, {verdict.why}>"
 
     def _repr_html_(self) -> str:
-        from splitbrain.views.notebook import campaign_html, sweep_html
+        from splitbrain.views.notebook_summaries import campaign_html, sweep_html
 
         many = self.many
         if many.what == "campaign":

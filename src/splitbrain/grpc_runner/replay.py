@@ -29,6 +29,7 @@ from splitbrain.grpc_runner.recordings import (
 )
 from splitbrain.grpc_runner.run_log import FaultEvent, RunLog
 from splitbrain.grpc_runner.supported_features import is_lossy, remarks
+from splitbrain.protocols.step import Invoke
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.histories import operations_of
 from splitbrain.scenarios.checks.metrics import measure, with_single_run_metrics
@@ -140,6 +141,7 @@ def replay_run(
     )
     unchanged = _RunReplay(run, account, progress).replay()
     cluster.history += _history_within_run(account)
+    cluster.refused_operations.update(_refused_operations(cluster.history, timeline))
     _mark_unread_damage(run)
     run.checks = [*evaluate_checks(run), (UNCHANGED, unchanged)]
     run.metrics = measure(run)
@@ -184,6 +186,15 @@ def _history_within_run(account: RunLog) -> list[OperationRecord]:
         if record.completed_us is not None and record.completed_us > account.end_us:
             record.outcome = record.completed_us = None
     return found
+
+
+def _refused_operations(history: Sequence[OperationRecord], timeline: RecordedTimeline) -> set[int]:
+    """Return the operations that failed although no step handled them, as their node was down."""
+    refused = {one.id for one in history if one.outcome and one.outcome.kind == "fail"}
+    for line in timeline.lines:
+        if isinstance(line.record, StepRecord) and isinstance(line.record.event, Invoke):
+            refused.discard(line.record.event.id)
+    return refused
 
 
 class _RunReplay:

@@ -1,4 +1,4 @@
-"""HTML rendering of runs, campaigns and sweeps for Jupyter notebooks.
+"""Renders a run as HTML, for a Jupyter notebook.
 
 ``jupyter nbconvert --to slides`` keeps the embedded viewers. Those slides load reveal.js from the
 network, unless ``--reveal-prefix`` points at a local copy.
@@ -6,17 +6,14 @@ network, unless ``--reveal-prefix`` points at a local copy.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
 from html import escape
+from importlib import import_module
 from typing import Any
 
 from splitbrain.report.explanation import explain
-from splitbrain.report.explanation.model import Explanation
-from splitbrain.report.number_format import NOTHING, format_timestamp
+from splitbrain.report.explanation.html import explanation_html as explanation_html
 from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain.scenarios.runs.result import RunResult
-from splitbrain.search.campaign import sweep_text
-from splitbrain.search.campaign.sweep_table import Point
 from splitbrain.sim import notebook_html as html
 from splitbrain.sim.units import format_duration
 from splitbrain.views.viewer.page import page
@@ -24,10 +21,6 @@ from splitbrain.views.viewer.page import page
 FRAME_BYTES_MAX = 3_000_000
 """Maximum size of an embedded viewer page. Larger pages make a notebook slow."""
 _HEIGHT = 620
-_MAX_ITEMS = 12
-
-
-# -- one run ------------------------------------------------------------------------------------
 
 
 def run_html(run: RunResult) -> str:
@@ -54,40 +47,6 @@ def run_html(run: RunResult) -> str:
     )
 
 
-def explanation_html(found: Explanation) -> str:
-    """Render an explanation as HTML tables: the violation, its operations and its steps."""
-    facts = {
-        html.format_verdict("violated"): found.check,
-        "property": found.property,
-        f"at {format_timestamp(found.time_us)}": found.happened,
-        "fault": "; ".join(found.faults),
-        "note": " ".join(f"{note.rstrip('.')}." for note in found.notes if "\n" not in note),
-    }
-    tables = {
-        ("invoked", "completed", "client", "operation", "result", "note"): [
-            [
-                format_timestamp(one.start_us),
-                NOTHING if one.end_us is None else format_timestamp(one.end_us),
-                *(one.client, one.request, one.result),
-                f"{html.MARKS['violated']} {one.note}" if one.offending else one.note,
-            ]
-            for one in found.operations
-        ],
-        ("event", "time", "node", "step", "handler"): [
-            [
-                *(f"#{step.event}", format_timestamp(step.time_us), ", ".join(step.nodes[:1])),
-                *(step.text, str(step.location or "")),
-            ]
-            for step in found.steps
-        ],
-        ("nodes", "state at the violation"): [[*pair] for pair in found.state],
-        ("stack", "function"): [[str(one), one.function] for one in found.frames],
-    }
-    shown = (html.render_table(header, rows) for header, rows in tables.items() if rows)
-    output = (html.render_preformatted(note) for note in found.notes if "\n" in note)
-    return "".join([html.render_key_value_table(facts), *shown, *output])
-
-
 def frame(run: RunResult) -> str:
     """Embed the viewer in an iframe, or suggest a CLI command if the page is too large."""
     if run.digest is None:
@@ -106,59 +65,8 @@ def frame(run: RunResult) -> str:
     )
 
 
-# -- many runs ----------------------------------------------------------------------------------
-
-
-def campaign_html(summary: Mapping[str, Any]) -> str:
-    """Render a campaign summary as HTML: seed counts by verdict and by failure kind."""
-    seeds, failing = summary["seeds"], summary["failing"]
-    facts = {
-        "scenario": summary["scenario"],
-        "seeds": f"{seeds['done']:,} ({seeds['which']})",
-        "verdicts": _counts(summary["verdicts"]),
-    }
-    if failing["interval"] is not None:
-        low, high = (f"{100 * failing['interval'][end]:.3g} %" for end in ("low", "high"))
-        facts["failing"] = f"{100 * failing['share']:.3g} %, 95 % interval {low} to {high}"
-    rows = [
-        [one["kind"], one["count"], ", ".join(map(str, one["seeds"])), one["why"]]
-        for one in summary["failures"][:_MAX_ITEMS]
-    ]
-    shown = html.render_key_value_table(facts)
-    return shown + (
-        html.render_table(("failure", "count", "seeds", "reason"), rows) if rows else ""
-    )
-
-
-def _counts(verdicts: Mapping[str, int]) -> str:
-    return ", ".join(
-        f"{count:,} {html.format_verdict(name)}" for name, count in verdicts.items() if count
-    )
-
-
-def sweep_html(
-    name: str,
-    found: Sequence[Point],
-    metrics: Sequence[str],
-    seeds: Sequence[int] = (),
-    faults: Sequence[str] = (),
-) -> str:
-    """Render a parameter sweep as the table of ``splitbrain sweep``, in HTML."""
-    if not found:
-        return html.render_key_value_table({"scenario": name, "runs": "none"})
-    columns = [
-        *sweep_text.setting_columns(found),
-        *sweep_text.value_columns(found, metrics),
-        sweep_text.Column("verdicts", [_counts(point.verdicts) for point in found]),
-    ]
-    headings = [column.heading for column in columns]
-    rows = [list(row) for row in zip(*(column.cells for column in columns), strict=True)]
-    statistic = f": {sweep_text.describe_seeds(seeds, found)}" if seeds else ""
-    remarks = (sweep_text.describe_constants(found, metrics), sweep_text.describe_faults(faults))
-    return "".join(
-        (
-            f"<p><b>{escape(name)}</b>{statistic}</p>",
-            html.render_table(headings, rows),
-            *(f"<p>{escape(remark)}</p>" for remark in remarks if remark),
-        )
-    )
+def __getattr__(name: str) -> Any:
+    """Import a name that has moved on first use, so that showing a run imports no campaign."""
+    if name in ("campaign_html", "sweep_html"):
+        return getattr(import_module("splitbrain.views.notebook_summaries"), name)
+    raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

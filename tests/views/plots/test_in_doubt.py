@@ -14,7 +14,7 @@ from splitbrain.sim.check.commit import collect_transactions, in_doubt_periods
 from splitbrain.views.plots import PlotError, view
 from splitbrain.views.plots.in_doubt import doubt_intervals
 from splitbrain.views.plots.registry import WHOLE_RUN, default_plot_kind
-from splitbrain.views.plots.trace_observations import TraceObservation
+from splitbrain.views.trace_observations import TraceObservation
 
 pytestmark = pytest.mark.moderate
 

@@ -32,6 +32,21 @@ def test_a_trace_shows_the_same_run_as_the_result(run: RunResult, folder: Path) 
     assert ours.lifecycle == theirs.lifecycle
 
 
+@pytest.mark.parametrize("trace", [True, False])
+def test_only_operations_that_reached_their_node_are_plotted(trace: bool) -> None:
+    times = ("500ms", "1500ms", "2500ms")
+    scenario = {
+        "protocol": "tests.views.plots.refuser:Refuser",
+        "nodes": 1,
+        "workload": [{"at": at, "node": "n1", "invoke": "Ask"} for at in times],
+        "faults": [{"at": "1s", "until": "2s", "crash": "n1"}],
+        "duration": "3s",
+    }
+    result = ran(scenario, trace=trace)
+    assert [one.outcome.value for one in result.history] == ["n1 is down"] * 3
+    assert [one.invoked_us for one in view(result).operations] == [500_000, 2_500_000]
+
+
 def test_thresholds_are_on_the_scale_of_each_detector(run: RunResult) -> None:
     assert view(run).thresholds == {"timeout": 1.0, "phi": 8.0}
 

@@ -10,7 +10,7 @@ from splitbrain.views.plots import (
     RunView,
 )
 from splitbrain.views.plots.suspicion_data import choose_pairs, counts, levels, suspicion_intervals
-from splitbrain.views.plots.trace_observations import TraceObservation
+from splitbrain.views.trace_observations import TraceObservation
 
 pytestmark = pytest.mark.moderate
 

@@ -6,8 +6,8 @@ from typing import Any
 import pytest
 
 from splitbrain.scenarios.loader import load
-from splitbrain.views.plots.shown_facts import facts_from_observations
-from splitbrain.views.plots.trace_observations import event_observations
+from splitbrain.views.shown_facts import facts_from_observations
+from splitbrain.views.trace_observations import event_observations
 from splitbrain.views.viewer.chart_series import SeriesCollector
 
 pytestmark = pytest.mark.moderate

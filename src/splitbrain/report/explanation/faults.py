@@ -8,7 +8,6 @@ from typing import Any
 
 from splitbrain._runtime.text import join_nodes
 from splitbrain.report.trace_index import LazyEvents
-from splitbrain.sim.faults.faults import CLOCK_FAULTS, NAMES
 from splitbrain.sim.faults.recorded import describe_recorded, recorded_entry
 from splitbrain.sim.reasons import decode_drop_reason
 from splitbrain.sim.trace.validate import NODE, Event
@@ -166,10 +165,6 @@ class FaultIndex:
     def end_of(self, fault: Event) -> int | None:
         """Return when a fault ended, or None if it has not."""
         return self._healed_us.get(fault["fault"])
-
-    def is_clock_fault(self, fault: Event) -> bool:
-        """Return whether a ``fault`` event changes a clock."""
-        return any(NAMES[cls] in self._entry(fault) for cls in CLOCK_FAULTS)
 
     def _names_sides(self, fault: Event) -> bool:
         """Return whether a partition gives the nodes of each side by name."""

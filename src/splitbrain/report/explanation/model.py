@@ -240,7 +240,7 @@ class Explanation(Struct, frozen=True, kw_only=True):
 
     def _repr_html_(self) -> str:
         """Render the explanation as HTML for Jupyter notebooks."""
-        from splitbrain.views.notebook import explanation_html
+        from splitbrain.report.explanation.html import explanation_html
 
         return explanation_html(self)
 

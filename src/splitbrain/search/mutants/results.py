@@ -53,11 +53,6 @@ def store_results(name: str, record: Record) -> None:
     _all.cache_clear()
 
 
-def tools_of(name: str) -> list[str]:
-    """List the tools that found the seeded bug ``name``."""
-    return [tool for tool in TOOLS if stored_results(name).get(tool, {}).get("kind")]
-
-
 def caught_by(mistakes: Iterable[str]) -> dict[str, list[str]]:
     """Map each registered check to the seeded bugs that it catches.
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from pathlib import Path
 from statistics import fmean
 from typing import TYPE_CHECKING, Any
 
@@ -14,8 +13,6 @@ from splitbrain.views.plots.style import (
     curve_style,
     legend_above,
     new_figure,
-    plot_style,
-    save,
     truncate_label,
 )
 
@@ -25,12 +22,6 @@ if TYPE_CHECKING:
 
 _MAX_PANELS = 8
 Curves = dict[str, list[dict[str, Any]]]
-
-
-def plot_goodput(runs: ManyRuns, path: str | Path) -> Path:
-    """Save `goodput_figure` at ``path``."""
-    with plot_style():
-        return save(goodput_figure(runs), path)
 
 
 def goodput_figure(runs: ManyRuns) -> Figure:

@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from splitbrain.sim.check.commit import Transaction, TransactionStep
 from splitbrain.views.plots.canvas import font_scale, paper
 from splitbrain.views.plots.errors import PlotError
-from splitbrain.views.plots.shown_facts import NamedTransaction, Period, merge_spans, spans_until
 from splitbrain.views.plots.single_run_results import RunView, Span
 from splitbrain.views.plots.style import (
     COLOURS,
@@ -28,6 +27,7 @@ from splitbrain.views.plots.swimlanes import (
     lanes_height,
 )
 from splitbrain.views.plots.timeline import MAX_NODE_LANES, draw_nodes
+from splitbrain.views.shown_facts import NamedTransaction, Period, merge_spans, spans_until
 
 if TYPE_CHECKING:
     from matplotlib.artist import Artist

@@ -12,7 +12,7 @@ from splitbrain.sim.reasons import decode_drop_reason
 from splitbrain.sim.trace.query import value_type_name
 from splitbrain.views.plots.observation_labels import observation_labels
 from splitbrain.views.plots.single_run_results import Span
-from splitbrain.views.plots.trace_observations import event_observations
+from splitbrain.views.trace_observations import event_observations
 
 if TYPE_CHECKING:
     from splitbrain.sim.reasons import decode_drop_reason

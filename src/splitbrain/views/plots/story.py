@@ -12,7 +12,7 @@ from splitbrain.report.run_timeline.record import RunRecord
 from splitbrain.report.run_timeline.states import read_log_terms
 from splitbrain.sim.check.availability import Unavailability
 from splitbrain.sim.check.elections import Leadership
-from splitbrain.views.plots.shown_facts import shown_facts
+from splitbrain.views.shown_facts import shown_facts
 
 LogTerms = Mapping[int, int]
 """The term of each entry of a log, by index."""

@@ -12,17 +12,15 @@ from typing import Any
 import msgspec
 
 from splitbrain.scenarios.process.class_loading import protocols_named
-from splitbrain.views.plots.recorded_thresholds import recorded_thresholds
-from splitbrain.views.plots.shown_facts import ShownFacts
-from splitbrain.views.plots.single_run_results import RunView, thresholds_of
-from splitbrain.views.plots.suspicion_data import (
-    Key,
+from splitbrain.views.detector_thresholds import recorded_thresholds, thresholds_of
+from splitbrain.views.shown_facts import PairKey, ShownFacts
+from splitbrain.views.suspicion_series import (
+    LEVEL_KINDS,
     Level,
-    choose_pairs,
-    levels,
-    suspicion_intervals,
+    most_informative_pairs,
+    read_levels,
 )
-from splitbrain.views.plots.trace_observations import ObservationReader, TraceObservation
+from splitbrain.views.trace_observations import ObservationReader, TraceObservation
 
 MAX_LEVEL_SAMPLES = 200_000
 """Maximum number of suspicion samples in a page. Node pairs beyond the limit are omitted."""
@@ -37,6 +35,7 @@ class SeriesCollector:
 
     def __init__(self, header: Mapping[str, Any]) -> None:
         self._header = header
+        self._nodes = tuple(map(str, header.get("nodes", ())))
         self._reader = ObservationReader(header)
         self._observations: list[tuple[int, TraceObservation]] = []  # with their events
         self._thresholds = thresholds_of(header.get("parameters") or {})
@@ -55,7 +54,7 @@ class SeriesCollector:
         """Read the observations emitted in one trace line."""
         event = _decode(line)
         for one in self._reader.read(event):
-            if one.kind in ("SuspicionLevel", "Suspect"):
+            if one.kind in LEVEL_KINDS and not one.invalid_field:
                 self._observations.append((event["id"], one))
 
     def series(
@@ -69,38 +68,48 @@ class SeriesCollector:
 
         Events are numbered from the page's ``first_event``.
         """
-        run = self._view(end_us, undone_steps).with_facts(facts)
         found = {
-            "suspicion": _suspicion(run, self._header.get("parameters") or {}),
+            "suspicion": self._suspicion(facts, end_us, undone_steps),
             "leaderships": [one._asdict() for one in facts.tenures_until(end_us)],
-            "coverage": _coverage(run, first_event),
+            "coverage": _coverage(facts, self._nodes, end_us, first_event),
         }
         return {name: one for name, one in found.items() if one}
 
-    def _view(self, end_us: int, undone_steps: Container[int]) -> RunView:
-        return RunView(
-            name="",
-            title="",
-            protocols=protocols_named((self._header.get("scenario") or {}).get("protocol")),
-            seed=0,
-            digest=None,
-            nodes=tuple(map(str, self._header.get("nodes", ()))),
-            end_us=end_us,
-            observations=tuple(one for n, one in self._observations if n not in undone_steps),
-            lifecycle=(),
-            faults=(),
-            thresholds=self._thresholds,
-        )
+    def _suspicion(
+        self, facts: ShownFacts, end_us: int, undone_steps: Container[int]
+    ) -> dict[str, Any] | None:
+        """Return the time series of suspicion levels for each (detector, monitor, peer).
+
+        The series are ordered for display; crashed and suspected peers get priority.
+        """
+        observations = (one for event, one in self._observations if event not in undone_steps)
+        sampled = read_levels(observations, self._thresholds)
+        suspicions = facts.suspicions_until(end_us)
+        if not sampled and not suspicions:
+            return None
+        all_keys = dict.fromkeys((*sampled, *suspicions))
+        first = most_informative_pairs(facts, self._nodes, end_us, sampled)
+        ranked = sorted(all_keys, key=lambda key: _rank(key, first))
+        kept = list(_keys_within_limit(ranked, sampled))
+        detectors = dict.fromkeys(detector for detector, _, _ in all_keys)
+        return {
+            "thresholds": {name: self._thresholds.get(name, 1.0) for name in detectors},
+            "timeouts": _fixed_timeouts(self._header),
+            "pairs": [_pair(key, sampled.get(key, ()), suspicions.get(key, ())) for key in kept],
+            "left_out": len(all_keys) - len(kept),
+        }
 
 
-def _coverage(run: RunView, first_event: int) -> dict[str, Any] | None:
+def _coverage(
+    facts: ShownFacts, members: Sequence[str], end_us: int, first_event: int
+) -> dict[str, Any] | None:
     """Return the gossip chart's data: which nodes learned each rumor, when, and in which events.
 
     ``removed`` says when each node stopped spreading it. Returns None if no node learned a rumor.
     """
-    if not (started := run.facts.rumors_until(run.end_us)):
+    if not (started := facts.rumors_until(end_us)):
         return None
-    nodes = {*run.nodes, *(one.node for rumor in started for one in rumor.arrivals)}
+    nodes = {*members, *(one.node for rumor in started for one in rumor.arrivals)}
     rumors = [
         {
             "rumor": name,
@@ -117,38 +126,19 @@ def _coverage(run: RunView, first_event: int) -> dict[str, Any] | None:
 # -- suspicion --------------------------------------------------------------------------------
 
 
-def _fixed_timeouts(run: RunView, parameters: Mapping[str, Any]) -> dict[str, float]:
+def _fixed_timeouts(header: Mapping[str, Any]) -> dict[str, float]:
     """Return the timeout in seconds of each fixed-timeout detector, by detector name."""
     from splitbrain.protocols.detectors.timeouts import FixedTimeout
     from splitbrain.scenarios.process.detectors import configured_detectors
 
-    gossip_members = len(run.nodes) if "gossip-heartbeat" in run.protocols else 0
+    protocols = protocols_named((header.get("scenario") or {}).get("protocol"))
+    gossip_members = len(header.get("nodes", ())) if "gossip-heartbeat" in protocols else 0
+    parameters = header.get("parameters") or {}
     detectors = configured_detectors({"parameters": parameters}, gossip_members)
     return {name: one.timeout_us / 1e6 for name, one in detectors if type(one) is FixedTimeout}
 
 
-def _suspicion(run: RunView, parameters: Mapping[str, Any]) -> dict[str, Any] | None:
-    """Return the time series of suspicion levels for each (detector, monitor, peer).
-
-    The series are ordered for display; crashed and suspected peers get priority.
-    """
-    sampled, suspicions = levels(run), suspicion_intervals(run)
-    if not sampled and not suspicions:
-        return None
-    all_keys = dict.fromkeys((*sampled, *suspicions))
-    first = choose_pairs(run, sampled)
-    kept = list(_keys_within_limit(sorted(all_keys, key=lambda key: _rank(key, first)), sampled))
-    return {
-        "thresholds": {
-            d: run.thresholds.get(d, 1.0) for d in dict.fromkeys(k[0] for k in all_keys)
-        },
-        "timeouts": _fixed_timeouts(run, parameters),
-        "pairs": [_pair(key, sampled.get(key, ()), suspicions.get(key, ())) for key in kept],
-        "left_out": len(all_keys) - len(kept),
-    }
-
-
-def _rank(key: Key, first: Sequence[tuple[str, str]]) -> tuple[int, int]:
+def _rank(key: PairKey, first: Sequence[tuple[str, str]]) -> tuple[int, int]:
     """Return a sort key that orders (monitor, peer) pairs for the suspicion chart.
 
     The pairs in ``first`` come first, then other pairs with the same monitors, then all the rest.
@@ -159,8 +149,8 @@ def _rank(key: Key, first: Sequence[tuple[str, str]]) -> tuple[int, int]:
 
 
 def _keys_within_limit(
-    keys: Iterable[Key], sampled: Mapping[Key, Sequence[Level]]
-) -> Iterator[Key]:
+    keys: Iterable[PairKey], sampled: Mapping[PairKey, Sequence[Level]]
+) -> Iterator[PairKey]:
     total = 0
     for key in keys:
         total += len(sampled.get(key, ()))
@@ -170,7 +160,7 @@ def _keys_within_limit(
 
 
 def _pair(
-    key: Key, sampled: Sequence[Level], intervals: Sequence[tuple[int, int]]
+    key: PairKey, sampled: Sequence[Level], intervals: Sequence[tuple[int, int]]
 ) -> dict[str, Any]:
     """Encode one monitor's suspicion levels for one peer compactly, for the viewer's chart.
 

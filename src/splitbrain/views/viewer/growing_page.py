@@ -16,7 +16,7 @@ import msgspec
 from splitbrain.report.run_timeline.narration import narrate
 from splitbrain.report.run_timeline.record import RunRecord, record_trace
 from splitbrain.sim.cluster.recorder import encode_json
-from splitbrain.views.plots.shown_facts import shown_facts
+from splitbrain.views.shown_facts import shown_facts
 from splitbrain.views.viewer.event_columns import CHANGES, OBSERVES, REPLIES, Line
 from splitbrain.views.viewer.guarantees import Guarantees
 from splitbrain.views.viewer.in_flight_messages import InFlightTracker

@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 
 from splitbrain._runtime.text import truncate
 from splitbrain.report.run_timeline.facts import format_nodes, group_by
-from splitbrain.views.plots.shown_facts import Period, ShownFacts, spans_until
+from splitbrain.views.shown_facts import Period, ShownFacts, spans_until
 
 _MAX_NAMED = 4
 _MAX_NAME_LENGTH = 24

@@ -24,7 +24,7 @@ from splitbrain.sim.trace.read import iter_events
 from splitbrain.sim.trace.validate import TraceError, check_header
 from splitbrain.sim.units import format_duration
 from splitbrain.sim.validation import FieldError
-from splitbrain.views.plots.shown_facts import shown_facts
+from splitbrain.views.shown_facts import shown_facts
 from splitbrain.views.viewer.chart_series import LIFECYCLE_KINDS, SeriesCollector
 from splitbrain.views.viewer.detector_comparison import detector_comparison
 from splitbrain.views.viewer.event_columns import OBSERVES, REPLIES, Columns, Line, event_flags

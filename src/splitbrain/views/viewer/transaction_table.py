@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from splitbrain.views.plots.shown_facts import NamedTransaction, ShownFacts
+from splitbrain.views.shown_facts import NamedTransaction, ShownFacts
 
 
 def transaction_table(facts: ShownFacts, first_event: int) -> dict[str, Any] | None:
