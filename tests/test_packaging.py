@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import posixpath
 import re
 import shutil
 import sys
@@ -17,6 +18,7 @@ from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 from packaging.version import Version
 
+from tests.docs.manual import FENCE
 from tests.installation import PIP, ROOT, all_commands, built_wheel, core_environment, must, run
 
 pytestmark = pytest.mark.moderate
@@ -122,7 +124,9 @@ def test_the_wheel_has_one_package_and_the_compatibility_aliases(members: list[s
     assert {name.split("/")[0] for name in members} == {
         *("splitbrain", "splitbrain_old_names.pth", dist_info)
     }
-    assert not [name for name in members if "/test_" in name or name.endswith(".pyc")]
+    tests = [name for name in members if "/test_" in name]
+    assert tests == ["splitbrain/examples/test_properties.py"]
+    assert not [name for name in members if name.endswith(".pyc")]
 
 
 @slow
@@ -141,16 +145,38 @@ def test_the_wheel_holds_every_source_and_data_file(members: list[str]) -> None:
     assert inside - set(members) == set()
 
 
+def links_of_the_manual(wheel: Path) -> set[str]:
+    """Return the target of each relative link in the wheel's manual and in its examples."""
+    targets = set()
+    with zipfile.ZipFile(wheel) as archive:
+        for name in archive.namelist():
+            if re.fullmatch(r"splitbrain/(docs|examples)/.*\.md", name):
+                prose = FENCE.sub("", archive.read(name).decode())
+                for link in re.findall(r"\]\(([^):#]+)(?:#[^)]*)?\)", prose):
+                    targets.add(posixpath.normpath(posixpath.join(name, "..", link)))
+    return targets
+
+
 @slow
-def test_the_wheel_has_the_pages_of_the_manual_and_nothing_else_of_it(members: list[str]) -> None:
-    pages = {f"splitbrain/docs/{page.name}" for page in (ROOT / "docs").glob("*.md")}
-    assert {name for name in members if name.startswith("splitbrain/docs/")} == pages
+def test_the_installed_manual_has_no_dead_link(wheel: Path, members: list[str]) -> None:
+    targets = links_of_the_manual(wheel)
+    assert "splitbrain/examples/scripts/raft.py" in targets
+    assert targets - set(members) == set()
+
+
+@slow
+def test_the_wheel_has_the_manuals_pages_but_not_its_tools_or_animation(members: list[str]) -> None:
+    installed = {name.removeprefix("splitbrain/") for name in members}
+    manual = {name for name in installed if name.startswith("docs/")}
+    pages = {f"docs/{page.name}" for page in (ROOT / "docs").glob("*.md")}
+    assert pages <= manual
+    assert {Path(name).suffix for name in manual} == {".md", ".png", ".ipynb"}
 
 
 def fresh_checkout(folder: Path) -> Path:
     """Copy what a build reads, without the generated files."""
     copy, ignore = folder / "checkout", shutil.ignore_patterns("_old_names", "__pycache__")
-    for name in ("src", "docs", *PACKAGES):
+    for name in ("src", "docs", "examples", *PACKAGES):
         shutil.copytree(ROOT / name, copy / name, symlinks=True, ignore=ignore)
     for name in ("pyproject.toml", "hatch_build.py", "README.md", "LICENSE", ".gitignore"):
         shutil.copy(ROOT / name, copy)
@@ -254,6 +280,13 @@ def test_every_page_that_a_message_names_can_be_opened(clean: Path, tmp_path: Pa
     for page in pages:
         assert page.is_relative_to(clean.parent)
         assert page.read_text(encoding="utf-8").startswith("# ")
+
+
+@slow
+def test_an_installed_example_runs_in_place(clean: Path, tmp_path: Path) -> None:
+    (examples,) = clean.parent.glob("lib/*/site-packages/splitbrain/examples")
+    scenario = examples / "textbook/two_phase_commit.yaml"
+    assert "HOLDS" in must(clean / "splitbrain", "run", scenario, "--trust", cwd=tmp_path)
 
 
 NEEDING_AN_EXTRA = [

@@ -1,4 +1,4 @@
-"""Finds the manual, whose Markdown pages are installed with the package.
+"""Finds the manual, whose pages, pictures and examples are installed with the package.
 
 A message names a page as ``see docs/<page>.md`` or ``(docs/<page>.md)``, so that stored text and
 JSON are the same on every machine. Only the terminal shows where the page is.

@@ -52,7 +52,7 @@ _EXCLUDED_PACKAGES = tuple(
         *("_api", "_old_names", "cli", "grpc_demo", "grpc_runner", "scenarios/hunts", "views/sql"),
         *("search/model_checking", "search/mutants", "search/shrinking", *_LINKED),
         *("classroom/assignments", "classroom/grading", "classroom/site/app"),
-        *("docs", "search/root_cause", "testing", "tuning"),
+        *("docs", "examples", "search/root_cause", "testing", "tuning"),
     )
 )
 """Packages omitted from the browser bundle. None of them contributes to a run's code digest."""
