@@ -4,13 +4,16 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Mapping
+from dataclasses import replace
 from inspect import Parameter, signature
 from typing import TYPE_CHECKING, Any, Self
 
 from splitbrain._runtime.error_attribution import RunError, definition, error_location
+from splitbrain.scenarios.checks.docstrings import without_markup
 from splitbrain.scenarios.process.class_loading import import_object
 from splitbrain.sim.check.evidence import Evidence
-from splitbrain.sim.check.result import Obligation, Result
+from splitbrain.sim.check.result import Obligation, Result, Violated
+from splitbrain.sim.units import format_duration
 from splitbrain.sim.validation import FieldError
 
 if TYPE_CHECKING:
@@ -18,12 +21,18 @@ if TYPE_CHECKING:
 
 
 class WitnessedMessage(str):
-    """A check's message that also has a witness, given as arguments of `Evidence.violate`."""
+    """A check's message that also has a witness, given as arguments of `Evidence.violate`.
 
+    If the check has several rules, ``requirement`` states the one that was violated. Reports show
+    it in place of the function's docstring.
+    """
+
+    requirement: str
     witness: dict[str, Any]
 
-    def __new__(cls, text: str, **witness: Any) -> Self:
+    def __new__(cls, text: str, *, requirement: str = "", **witness: Any) -> Self:
         message = super().__new__(cls, text)
+        message.requirement = requirement
         message.witness = witness
         return message
 
@@ -43,7 +52,18 @@ class RunFunction:
         except (TypeError, ValueError):
             raise FieldError(name, "a function whose first argument is the run") from None
         self.defaults = {parameter.name: self._default(parameter) for parameter in parameters}
-        self.text = (self._function.__doc__ or name).strip().partition("\n")[0].rstrip(".")
+        docstring = self._function.__doc__ or name
+        self._summary = docstring.strip().partition("\n")[0].rstrip(".")
+        scenario_keys = {parameter: parameter.removesuffix("_us") for parameter in self.defaults}
+        self.text = without_markup(self._summary, scenario_keys)
+
+    def _describe(self, parameters: Mapping[str, Any]) -> str:
+        """Return the docstring's summary, with the values of the parameters that it names."""
+        values = {}
+        for name, value in {**self.defaults, **parameters}.items():
+            is_duration = name.endswith("_us") and isinstance(value, int)
+            values[name] = format_duration(value) if is_duration else str(value)
+        return without_markup(self._summary, values)
 
     def _default(self, parameter: Parameter) -> Any:
         if type(parameter.default) not in (int, float, str):
@@ -54,7 +74,18 @@ class RunFunction:
 
     def check(self, run: RunResult, parameters: Mapping[str, Any]) -> Result:
         """Call the function as a check. A missing ``return`` must not count as a pass."""
-        result = self._call(run, parameters)
+        returned = self._call(run, parameters)
+        text = self._describe(parameters)
+        result = self._to_result(returned, run, text)
+        if isinstance(returned, WitnessedMessage) and returned.requirement:
+            text = returned.requirement
+        # A report shows the rule's text if it has one, and otherwise `self.text`.
+        rule = result.obligation
+        if isinstance(result, Violated) and rule and not rule.text and text != self.text:
+            return replace(result, obligation=rule._replace(text=text))
+        return result
+
+    def _to_result(self, result: object, run: RunResult, text: str) -> Result:
         if isinstance(result, Result):
             return result
         if isinstance(result, Evidence):
@@ -70,7 +101,7 @@ class RunFunction:
         else:
             expected = "True, False, a message, Evidence, Ok, Violated or Unknown"
             evidence.undecided(rule, f"{self.name} returned {result!r:.80}; expected {expected}")
-        return evidence.verdict(self.text)
+        return evidence.verdict(text)
 
     def measure(self, run: RunResult) -> dict[str, Any]:
         """Call the function as a metric family. A single number gets the name ``value``."""

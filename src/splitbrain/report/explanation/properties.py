@@ -14,6 +14,7 @@ from splitbrain.protocols.step import field_names
 from splitbrain.report.explanation.facts import root_field
 from splitbrain.scenarios.checks.bundled import CUSTOM_INVARIANT, RAFT_CLAUSE
 from splitbrain.scenarios.checks.check_names import CheckName
+from splitbrain.scenarios.checks.docstrings import without_markup
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.checks.violation_kinds import HUNG
 from splitbrain.scenarios.process.class_loading import without_user_imports
@@ -57,7 +58,7 @@ def _describe_predicate(predicate: object, name: str) -> str:
     if not inspect.isfunction(predicate):
         return name
     first_paragraph = (inspect.getdoc(predicate) or "").partition("\n\n")[0]
-    one_line = " ".join(first_paragraph.split())
+    one_line = without_markup(" ".join(first_paragraph.split()))
     clauses = re.split(r"[.;] |[.]$", one_line)
     if sentence := clauses[0]:
         return f'"{sentence}"'
