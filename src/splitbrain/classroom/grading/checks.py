@@ -2,13 +2,17 @@
 
 A submission may lack any field, which must fail the check instead of raising. Copies of earlier
 handouts name these functions, so a stricter rule needs a new function.
+
+Students read the first line of each docstring as the requirement that they violated, with the value
+in place of a parameter. A function with several rules names the violated one instead.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Any
+from typing import Any, NamedTuple
 
+from splitbrain._runtime.text import pluralize
 from splitbrain.protocols.api import MS, SECOND, Log, Map
 from splitbrain.protocols.client import ok
 from splitbrain.protocols.contract import kind_of
@@ -19,8 +23,19 @@ from splitbrain.scenarios.checks.user_functions import WitnessedMessage
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.check.commit import collect_transactions, parse_vote_or_decision
 from splitbrain.sim.check.invariants import ClusterState
+from splitbrain.sim.cluster import OperationRecord
 from splitbrain.sim.cluster.roles import role_of
 from splitbrain.sim.units import format_duration
+
+_VOTING = "a participant votes no if the transaction is in its refuses, and yes otherwise"
+_VALIDITY = "a commit needs a yes from every participant, and a no from none (Validity)"
+_NO_NEEDLESS_ABORTS = (
+    "if nothing delays the votes, every node decides: abort if a participant refuses, and commit "
+    "otherwise (No needless aborts)"
+)
+_NO_VOTERS_ABORT = "a participant that votes no decides abort, without waiting for the coordinator"
+_PUBLISHING = "a node answers Publish with sb.ok() in the same handler"
+_HOLDING = "every live node holds every published rumor in the frozenset rumors, and no other"
 
 
 def _live(run: RunResult) -> dict[str, Any]:
@@ -36,14 +51,28 @@ def _answer(value: object, field: str) -> bool | None:
     return parse_vote_or_decision(_get(value, field))
 
 
+def _violation(why: str, requirement: str = "", **witness: Any) -> str:
+    """Describe a violation of ``requirement``, or else of the rule in the check's docstring."""
+    return WitnessedMessage(why, requirement=requirement, summary=why, **witness)
+
+
 def message_rate(run: RunResult, limit: int = 25) -> bool | str:
-    """Nodes send at most ``limit`` messages per second each, on average."""
+    """Nodes send on average at most ``limit`` messages per second each, replies included."""
     rate = run.cluster.network.sent * SECOND / (run.end_us * len(run.scenario.nodes))
     return rate <= limit or f"nodes sent {rate:.1f} messages per second each; the limit is {limit}"
 
 
+def message_rate_per_peer(run: RunResult, limit: int = 12) -> bool | str:
+    """Send on average at most ``limit`` messages per second to each peer, replies included."""
+    nodes = len(run.scenario.nodes)
+    links = max(nodes * (nodes - 1), 1)
+    rate = run.cluster.network.sent * SECOND / (run.end_us * links)
+    why = f"nodes sent {rate:.1f} messages per second to each peer; the limit is {limit}"
+    return rate <= limit or why
+
+
 def few_suspicions(run: RunResult, limit: int = 6, until_us: int = 0) -> bool | str:
-    """No node starts to suspect the same peer more often than the limit.
+    """Suspect a live peer whose messages stall again and again at most ``limit`` times.
 
     Suspicions after ``until_us``, if it is given, do not count: by then the peer may have crashed.
     """
@@ -76,18 +105,52 @@ def rumors_held(run: RunResult) -> bool | str:
     for operation in run.history:
         if operation.outcome != ok():
             why = f"{operation.node} did not answer {operation.call} with sb.ok()"
-            return WitnessedMessage(why, nodes=[operation.node], operations=[operation])
+            return _about_operation(why, operation, _PUBLISHING)
     for node, process in _live(run).items():
         held = _get(process, "rumors")
         if not isinstance(held, frozenset):
-            return f"{node} has no frozenset `rumors`"
+            return _describe_wrong_type(node, held)
         if held != published:
             why = f"{node} holds {sorted(held, key=str)}; expected {sorted(published)}"
             rumor = min(held ^ published, key=str)
             calls = [one for one in run.history if _get(one.call, "rumor") == rumor]
-            return WitnessedMessage(
-                why, nodes=[node], operations=calls[:1], fields=["rumors"], values=[rumor]
+            return _violation(
+                why, _HOLDING, nodes=[node], operations=calls[:1], fields=["rumors"], values=[rumor]
             )
+    return True
+
+
+def _about_operation(why: str, operation: OperationRecord, requirement: str = "") -> str:
+    """Describe a mistake in an operation's handler. The steps extend to a late answer."""
+    time_us = operation.completed_us or operation.invoked_us
+    return _violation(
+        why, requirement, nodes=[operation.node], time_us=time_us, operations=[operation]
+    )
+
+
+def _describe_wrong_type(node: str, rumors: object) -> str:
+    given = "missing or None" if rumors is None else f"of type {type(rumors).__name__}"
+    why = f"{node}'s field rumors is {given}; expected a frozenset"
+    return _violation(why, _HOLDING, nodes=[node], fields=["rumors"])
+
+
+def publishers_learn(run: RunResult) -> bool | str:
+    """The node at which a rumor is published learns it, and emits Learned."""
+    learned = {
+        (node, _get(value, "rumor"))
+        for _, node, value, _ in run.observations
+        if kind_of(value) == "Learned"
+    }
+    downs = down_times(run)
+    for operation in run.history:
+        node = operation.node
+        rumor = _get(operation.call, "rumor")
+        # A node that was down, or that crashed later, may never have handled the operation.
+        was_down = any(up_us >= operation.invoked_us for _, up_us in downs.get(node, ()))
+        was_handled = operation.outcome == ok() or not was_down
+        if was_handled and (node, rumor) not in learned:
+            why = f"{node} did not emit Learned for {rumor!r}, which it published"
+            return _about_operation(why, operation)
     return True
 
 
@@ -109,15 +172,16 @@ def learned_once(run: RunResult) -> bool | str:
     for node, process in _live(run).items():
         held = _get(process, "rumors")
         if not isinstance(held, frozenset):
-            return f"{node} has no frozenset `rumors`"
+            return _describe_wrong_type(node, held)
         if differing := held ^ {rumor for one, rumor in events if one == node}:
             rumor = min(differing, key=str)
-            why = (
-                f"{node} holds {rumor!r}, but never emitted Learned for it"
-                if rumor in held
-                else f"{node} learned {rumor!r}, but does not hold it at the end"
-            )
-            return WitnessedMessage(why, nodes=[node], fields=["rumors"], values=[rumor])
+            if rumor in held:
+                requirement = "when a node first holds a rumor, its own included, it emits Learned"
+                why = f"{node} holds {rumor!r}, but never emitted Learned for it"
+            else:
+                requirement = "a node keeps each rumor that it learns in rumors, even in a crash"
+                why = f"{node} learned {rumor!r}, but does not hold it at the end"
+            return _violation(why, requirement, nodes=[node], fields=["rumors"], values=[rumor])
     return True
 
 
@@ -130,63 +194,110 @@ def acknowledged_rumors_held(run: RunResult) -> bool | str:
             held = _get(process, "rumors")
             if not isinstance(held, frozenset) or rumor not in held:
                 why = f"{node} lacks {rumor!r}, which {operation.node} acknowledged"
-                return WitnessedMessage(
+                return _violation(
                     why, nodes=[node], operations=[operation], fields=["rumors"], values=[rumor]
                 )
     return True
 
 
 def answered_at_once(run: RunResult) -> bool | str:
-    """The handler of each operation answers it."""
+    """A node answers each operation in the handler that receives it."""
     for operation in run.history:
         if operation.completed_us != operation.invoked_us:
             why = f"{operation.node} did not answer {operation.call} at once"
-            return WitnessedMessage(why, nodes=[operation.node], operations=[operation])
+            return _about_operation(why, operation)
     return True
 
 
 def outcomes(run: RunResult, calm_us: int = 0) -> bool | str:
-    """Refused transactions abort, and the others commit if they begin after ``calm_us``."""
+    """Refused transactions abort, and the others commit unless a fault disturbs them.
+
+    Faults may disturb those that begin before ``calm_us``.
+    """
     for operation in run.history:
-        tx, coordinator = _get(operation.call, "tx"), operation.node
+        tx = _get(operation.call, "tx")
+        coordinator = operation.node
         peers = [node for node in run.scenario.nodes if node != coordinator]
-        events = [(kind_of(v), n, v) for _, n, v, _ in run.settled if _get(v, "tx") == tx]
-        decisions = {node: _answer(v, "commit") for kind, node, v in events if kind == "Decided"}
-        voters = [node for kind, node, v in events if kind == "Voted" and _answer(v, "yes")]
+        emitted = _observations_of(run, tx)
+        decisions = {one.node: one for one in emitted if one.kind == "Decided"}
+        yes_votes = {one.node: one for one in emitted if one.kind == "Voted" and one.answer}
+        commits = [one for one in decisions.values() if one.answer]
         settings = run.scenario.raw.get("node_parameters", {})
         refusing = [node for node in peers if tx in settings.get(node, {}).get("refuses", ())]
-        if not any(kind == "Began" for kind, _, _ in events):
+        if not any(one.kind == "Began" for one in emitted):
             if operation.outcome != ok() and operation.invoked_us < calm_us:
                 continue  # the coordinator was down
-            why = f"{coordinator} did not emit Began for {tx}"
-            return WitnessedMessage(why, nodes=[coordinator], operations=[operation], keys=[tx])
+            return _violation(
+                f"{coordinator} did not emit Began for {tx}",
+                "the coordinator emits Began when it handles Begin",
+                nodes=[coordinator],
+                time_us=operation.invoked_us,
+                operations=[operation],
+                keys=[tx],
+            )
         for node in peers:
-            if node in refusing and node in voters:
-                return _about_transaction(
-                    run, tx, node, f"{node} voted yes on {tx}, which it must refuse"
-                )
-            if any(decisions.values()) and node not in voters:
-                return _about_transaction(
-                    run, tx, node, f"{tx} committed without a yes vote from {node}"
-                )
+            if node in refusing and node in yes_votes:
+                why = f"{node} voted yes on {tx}, which is in its refuses"
+                return _blame(_VOTING, why, tx, yes_votes[node])
+            if commits and node not in yes_votes:
+                why = f"{commits[0].node} committed {tx} without a yes vote from {node}"
+                return _blame(_VALIDITY, why, tx, commits[0])
         if operation.invoked_us >= calm_us:
             for node in _live(run):
-                if decisions.get(node) != (not refusing):
-                    why = f"{node} did not {'abort' if refusing else 'commit'} {tx}"
-                    return _about_transaction(run, tx, node, why)
+                if node not in decisions or decisions[node].answer != (not refusing):
+                    return _describe_wrong_outcome(run, tx, coordinator, node, refusing)
     return True
+
+
+def _describe_wrong_outcome(
+    run: RunResult, tx: object, coordinator: str, node: str, refusing: list[str]
+) -> str:
+    """Say why a node did not reach the decision that the refusals call for."""
+    emitted = _observations_of(run, tx)
+    no_votes = {one.node: one for one in emitted if one.kind == "Voted" and not one.answer}
+    decisions = {one.node: one for one in emitted if one.kind == "Decided"}
+    # A no vote after the first decision is a consequence of the abort, and not its cause.
+    decided_us = min((one.at_us for one in emitted if one.kind == "Decided"), default=run.end_us)
+    vote = next((one for one in no_votes.values() if one.at_us <= decided_us), None)
+    if vote is not None and not refusing:
+        if vote.node == coordinator:
+            why = f"{coordinator} voted no on {tx}, which it coordinates"
+            return _blame("the coordinator does not vote", why, tx, vote)
+        why = f"{vote.node} voted no on {tx}, which is not in its refuses"
+        return _blame(_VOTING, why, tx, vote)
+    if node in decisions and not refusing:
+        why = f"{node} aborted {tx}, although no participant refuses it"
+        return _blame(_NO_NEEDLESS_ABORTS, why, tx, decisions[node])
+    if node in no_votes and node not in decisions:
+        why = f"{node} voted no on {tx}, and did not decide"
+        return _about_transaction(run, _NO_VOTERS_ABORT, why, tx, node, run.end_us)
+    why = f"{node} did not emit Decided to {'abort' if refusing else 'commit'} {tx}"
+    return _about_transaction(run, _NO_NEEDLESS_ABORTS, why, tx, node, run.end_us)
 
 
 def voters_decide(run: RunResult, bound_us: int = 3 * SECOND) -> bool | str:
     """Voters decide in time, unless the coordinator is down and no live node has decided."""
     live, downs, stable_us = _live(run), down_times(run), stable_from(run)
+    bound = format_duration(bound_us)
     for tx, one in collect_transactions(run.stream).items():
         start_us = max(stable_us, one.began_us)
+        requirement = (
+            f"the coordinator and every participant that has voted decide within {bound} of Begin "
+            "or of the end of the last fault (Termination)"
+        )
+        although = ""
         if one.coordinator not in live:
-            known_us = min((at for at, node, _, _ in one.decided if node in live), default=None)
-            if known_us is None:
+            known = [decision for decision in one.decided if decision.node in live]
+            if not known:
                 continue
-            start_us = max(start_us, known_us)
+            first = min(known, key=lambda decision: decision.at_us)
+            start_us = max(start_us, first.at_us)
+            requirement = (
+                "if the coordinator is down for good and a live node has decided, every "
+                f"participant that has voted decides within {bound} of that or of the end of the "
+                "last fault (Cooperative termination)"
+            )
+            although = f", although {first.node} is up and had decided"
         due = [*one.yes, *one.no]
         # Under presumed abort, a coordinator that crashes may forget an undecided transaction.
         if not any(start >= one.began_us for start, _ in downs.get(one.coordinator, ())):
@@ -196,21 +307,66 @@ def voters_decide(run: RunResult, bound_us: int = 3 * SECOND) -> bool | str:
             decided_us = one.decided_us(node)
             late = decided_us is None or decided_us > deadline_us
             if late and node in live and deadline_us <= run.end_us:
-                why = f"{node} had not decided {tx} by {format_timestamp(deadline_us)}"
-                return _about_transaction(run, tx, node, why)
+                why = f"{node} had not decided {tx}{although}"
+                if node in one.no:
+                    why = f"{node} voted no on {tx}, and had not decided"
+                return _about_transaction(run, requirement, why, tx, node, deadline_us)
     return True
 
 
-def _about_transaction(run: RunResult, tx: object, node: str, why: str) -> str:
-    """Add the witness to a message: the node's vote, and the transaction's first decision."""
-    seen = [(kind_of(v), n, event) for _, n, v, event in run.settled if _get(v, "tx") == tx]
-    vote = [event for kind, n, event in seen if (kind, n) == ("Voted", node)]
-    decision = [event for kind, _, event in seen if kind == "Decided"]
-    return WitnessedMessage(why, nodes=[node], events=[*vote[:1], *decision[:1]], keys=[tx])
+def no_voters_decide(run: RunResult, bound_us: int = 3 * SECOND) -> bool | str:
+    """A participant that votes no decides abort, without waiting for the coordinator."""
+    live = _live(run)
+    stable_us = stable_from(run)
+    for tx, one in collect_transactions(run.stream).items():
+        for node, voted_us in one.no.items():
+            deadline_us = max(voted_us, stable_us) + bound_us
+            if node in live and one.decided_us(node) is None and deadline_us <= run.end_us:
+                why = f"{node} voted no on {tx}, and did not decide"
+                return _about_transaction(run, _NO_VOTERS_ABORT, why, tx, node, deadline_us)
+    return True
 
 
-def _about_state(why: str, nodes: Iterable[str], *fields: str) -> str:
-    return WitnessedMessage(why, nodes=tuple(nodes), fields=fields)
+class _Observation(NamedTuple):
+    """An observation about a transaction. ``answer`` is the vote or the decision, if it has one."""
+
+    at_us: int
+    node: str
+    kind: str
+    answer: bool | None
+    event: int
+
+
+def _observations_of(run: RunResult, tx: object) -> list[_Observation]:
+    found = []
+    for at_us, node, value, event in run.settled:
+        if _get(value, "tx") == tx:
+            kind = kind_of(value)
+            answer = _answer(value, "yes" if kind == "Voted" else "commit")
+            found.append(_Observation(at_us, node, kind, answer, event))
+    return found
+
+
+def _blame(requirement: str, why: str, tx: object, wrong: _Observation) -> str:
+    """Describe a violation whose witness is a wrong vote or decision."""
+    return _violation(
+        why, requirement, nodes=[wrong.node], time_us=wrong.at_us, events=[wrong.event], keys=[tx]
+    )
+
+
+def _about_transaction(
+    run: RunResult, requirement: str, why: str, tx: object, node: str, time_us: int
+) -> str:
+    """Describe a missing decision, with the node's vote and the transaction's first decision."""
+    emitted = _observations_of(run, tx)
+    vote = [one.event for one in emitted if one.kind == "Voted" and one.node == node]
+    decision = [one.event for one in emitted if one.kind == "Decided"]
+    events = [*vote[:1], *decision[:1]]
+    return _violation(why, requirement, nodes=[node], time_us=time_us, events=events, keys=[tx])
+
+
+def _about_state(why: str, nodes: Iterable[str], *fields: str, requirement: str = "") -> str:
+    return _violation(why, requirement, nodes=tuple(nodes), fields=fields)
 
 
 def stable_leader(run: RunResult, max_term: int = 1000) -> bool | str:
@@ -218,24 +374,34 @@ def stable_leader(run: RunResult, max_term: int = 1000) -> bool | str:
     live = _live(run)
     leaders = [node for node, process in live.items() if role_of(process) == "leader"]
     if len(leaders) != 1:
-        return _about_state(
-            f"{len(leaders)} leaders at the end; expected one", leaders or live, "role"
-        )
+        why = f'{len(leaders)} live servers have the role "leader" at the end; expected one'
+        requirement = "the live servers have one leader"
+        return _about_state(why, leaders or live, "role", requirement=requirement)
     leader, term = leaders[0], _get(live[leaders[0]], "current_term")
     if term not in range(1, max_term + 1):
-        why = f"{leader} leads term {term}; expected a term from 1 to {max_term}"
-        return _about_state(why, leaders, "current_term")
+        expected = "term 1" if max_term == 1 else f"a term from 1 to {max_term}"
+        why = f"{leader} leads term {term}; expected {expected}"
+        requirement = f"elect a leader by term {max_term}, and keep it"
+        return _about_state(why, leaders, "current_term", requirement=requirement)
     for node, process in live.items():
         if _get(process, "current_term") != term:
             why = f"{node} is not in the leader's term, {term}"
-            return _about_state(why, (leader, node), "current_term")
+            requirement = "the other live servers are followers in the leader's term"
+            return _about_state(why, (leader, node), "current_term", requirement=requirement)
     votes = sum(_get(process, "voted_for") == leader for process in live.values())
-    why = f"{leader} leads, but voted_for shows no majority"
-    return 2 * votes > len(run.scenario.nodes) or _about_state(why, live, "voted_for")
+    servers = len(run.scenario.nodes)
+    if 2 * votes > servers:
+        return True
+    why = f"{leader} leads term {term}, but voted_for names it on {votes} of {servers} servers"
+    requirement = (
+        "a candidate leads only with the votes of a majority, and voted_for keeps its value for "
+        "the rest of the term"
+    )
+    return _about_state(why, live, "voted_for", requirement=requirement)
 
 
 def applied_everywhere(run: RunResult) -> bool | str:
-    """Every live server applies the log up to the last acknowledged write, if it can commit."""
+    """By the end of a run, all live servers have applied every acknowledged write."""
     writes = sum(type(op.call).__name__ == "Put" and op.outcome == ok() for op in run.history)
     live = _live(run)
     if any(map(_cannot_commit, live.values())):
@@ -243,7 +409,7 @@ def applied_everywhere(run: RunResult) -> bool | str:
     for node, process in live.items():
         applied = _get(process, "last_applied")
         if not isinstance(applied, int) or applied < writes:
-            why = f"{node} has last_applied {applied} after {writes} acknowledged puts"
+            why = f"{node} has last_applied {applied} after {pluralize(writes, 'acknowledged put')}"
             return _about_state(why, [node], "last_applied")
         for other, peer in live.items():
             if _get(process, "machine") != _get(peer, "machine"):
@@ -266,7 +432,7 @@ def _cannot_commit(server: object) -> bool:
 
 
 def requests_answered(run: RunResult, bound_us: int = 3 * SECOND) -> bool | str:
-    """Every request succeeds within the bound of the last fault, or of its invocation if later."""
+    """Each request succeeds within ``bound_us`` of its invocation or of the last fault's end."""
     # `progress` ignores requests from before the last fault, which are the ones that are retried.
     healed_us = stable_from(run)
     for operation in run.history:
@@ -278,9 +444,7 @@ def requests_answered(run: RunResult, bound_us: int = 3 * SECOND) -> bool | str:
                 f"{operation.node}: {operation.call} did not succeed within "
                 f"{format_duration(bound_us)} of {since}"
             )
-            return WitnessedMessage(
-                why, nodes=[operation.node], operations=[operation], time_us=due_us
-            )
+            return _violation(why, nodes=[operation.node], operations=[operation], time_us=due_us)
     return True
 
 
@@ -300,7 +464,7 @@ def others_follow(run: RunResult) -> bool | str:
 
 
 def stale_leader_replaced(run: RunResult) -> bool | str:
-    """If a leader of an earlier term is left at the end, the latest term has a leader too."""
+    """The heartbeats of a leader of an old term do not keep the others from electing one."""
     live = _live(run)
     terms = {node: term for node in live if type(term := _get(live[node], "current_term")) is int}
     leaders = {terms[node]: node for node in terms if role_of(live[node]) == "leader"}
@@ -312,7 +476,10 @@ def stale_leader_replaced(run: RunResult) -> bool | str:
 
 
 def restarted_as_followers(run: RunResult) -> bool | str:
-    """Servers that restarted in the last millisecond of the run are followers."""
+    """A server restarts as a follower.
+
+    Only restarts in the last millisecond of the run are examined.
+    """
     downs = down_times(run)
     for node, process in _live(run).items():
         restarted = any(up_us >= run.end_us - MS for _, up_us in downs.get(node, ()))

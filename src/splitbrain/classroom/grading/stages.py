@@ -23,6 +23,11 @@ from splitbrain._runtime.error_attribution import RunError, RunHung, innermost
 from splitbrain._runtime.rule_coverage import RuleCoverage
 from splitbrain.classroom.activity_summary import format_activity
 from splitbrain.classroom.grading.assignment import SPEC_FILE, Limits, Spec, Stage
+from splitbrain.classroom.grading.feedback import (
+    DIAGNOSTIC_CHECKS,
+    describe_inconclusive,
+    in_handouts_words,
+)
 from splitbrain.classroom.grading.results import Outcome
 from splitbrain.classroom.grading.spec_file import SpecFile
 from splitbrain.protocols.api import ProtocolError
@@ -30,6 +35,8 @@ from splitbrain.protocols.machines import is_read_only
 from splitbrain.report.explanation import explain
 from splitbrain.scenarios import releases
 from splitbrain.scenarios.checks import recovers
+from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
+from splitbrain.scenarios.checks.docstrings import without_markup
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.model import Scenario
@@ -44,7 +51,7 @@ from splitbrain.search.shrinking.shrink import Shrinker
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.linearizable.activity import OBSERVED
 from splitbrain.sim.check.replicated_log.rule_names import current_rule_name
-from splitbrain.sim.check.result import Obligation, Result
+from splitbrain.sim.check.result import Obligation, Result, Violated
 from splitbrain.sim.cluster import Cluster
 
 _RUNS = Obligation("runs", "runs", if_none="the stage has no scenario to run")
@@ -59,7 +66,32 @@ class _ScheduleShrinker(Shrinker):
 
     @property
     def passes(self) -> Sequence[Callable[[], None]]:
-        return self.shorten, self.drop_faults, self.drop_calls, self.drop_work
+        removals = (self.drop_faults, self.drop_calls, self.drop_work)
+        # A check function may also examine the final state. If the run ended earlier, a correct
+        # solution would have too little time to pass the counterexample.
+        checks = from_value(self.best.raw).checks
+        if any(check.id not in BUNDLED_CHECKS for check in checks):
+            return removals
+        return self.shorten, *removals
+
+
+class _SameRequirement(CandidateRunner):
+    """Accepts only candidates that violate the same rule, since one kind may cover several."""
+
+    def __init__(self, kind: str, violation: Violated, runs: int) -> None:
+        super().__init__(kind, seeds=0, runs=runs)
+        self._rule = violation.obligation
+
+    def attempt(self, raw: Raw, seed: int) -> Case | None:
+        case = super().attempt(raw, seed)
+        run = None if case is None else self.run_of(case)
+        if run is None or _first_violation(run, self.kind).obligation != self._rule:
+            return None
+        return case
+
+
+def _first_violation(run: RunResult, kind: str) -> Violated:
+    return next(violation for name, violation in failures(run) if name == kind)
 
 
 def run_stage(spec: Spec, stage: Stage, source: SpecFile | None = None) -> Iterator[Outcome]:
@@ -96,14 +128,14 @@ def run_stage(spec: Spec, stage: Stage, source: SpecFile | None = None) -> Itera
                 checks += run.checks
                 continue
             yield replace(outcome, scenario=text)
-            if outcome.status == "failed" and failures(run) and not isinstance(run.error, RunHung):
+            if outcome.status == "failed" and not isinstance(run.error, RunHung):
                 # The verdict is already reported, so it stands even if the worker dies from now on.
                 with suppress(Exception):
-                    yield from _shrink_and_explain(run, outcome, runner)
+                    yield from _add_details(run, outcome, spec, runner)
             return
     verdict = passed.verdict()
     if rules.gap:
-        yield Outcome("failed", "inconclusive", rules.gap)
+        yield Outcome("failed", "inconclusive", without_markup(rules.gap))
     elif verdict.verdict == "ok":
         yield Outcome("passed", evaluated="; ".join((verdict.why, *format_activity(checks))))
     else:
@@ -174,14 +206,16 @@ def _failure(run: RunResult, spec: Spec, stage: Stage) -> Outcome | None:
     if not run.passed:
         unknown = [(check, result) for check, result in run.checks if result.verdict == "unknown"]
         if not unknown:
-            return Outcome("failed", "inconclusive", run.verdict.why)
-        return Outcome("failed", unknown[0][0], f"inconclusive: {unknown[0][1].why}")
+            return Outcome("failed", "inconclusive", describe_inconclusive(run, run.verdict))
+        check, result = unknown[0]
+        return Outcome("failed", check, f"inconclusive: {describe_inconclusive(run, result)}")
     # An assignment asks for more than `run` does: every rule must apply, unless it is excused.
     may_skip = {current_rule_name(rule) for rule in (*spec.may_skip, *stage.may_skip)}
     for check, result in run.checks:
         for invariant, needs in result.skipped:
             if invariant not in may_skip:
-                return Outcome("failed", f"{check}: {invariant}", f"not evaluated; needs {needs}")
+                reason = f"not evaluated; needs {without_markup(needs)}"
+                return Outcome("failed", f"{check}: {invariant}", reason)
     return None
 
 
@@ -207,14 +241,38 @@ def _raised_by_submission(error: RunError, spec: Spec) -> bool:
     )
 
 
-def _shrink_and_explain(run: RunResult, outcome: Outcome, runner: _Runner) -> Iterator[Outcome]:
+def _add_details(
+    run: RunResult, outcome: Outcome, spec: Spec, runner: _Runner
+) -> Iterator[Outcome]:
+    """Yield ever better feedback on a run that has failed its stage."""
+    if not failures(run):
+        if run.passed or spec.name not in DIAGNOSTIC_CHECKS:
+            return
+        raw = {**run.scenario.raw, "checks": [*DIAGNOSTIC_CHECKS[spec.name]], "seeds": [run.seed]}
+        run = runner.run(from_value(raw), run.seed)
+        if run.error is not None or not failures(run):
+            return
+        kind, violation = failures(run)[0]
+        outcome = Outcome("failed", kind, violation.why, scenario=yaml_text(raw))
+        yield outcome
+    yield from _shrink_and_explain(run, outcome, spec, runner)
+
+
+def _shrink_and_explain(
+    run: RunResult, outcome: Outcome, spec: Spec, runner: _Runner
+) -> Iterator[Outcome]:
     kind, violation = failures(run)[0]
     raw: Raw = explicit_scenario(run, kind.split(": ")[0])
-    candidates = CandidateRunner(kind, seeds=0, runs=runner.limits.shrink_runs)
+    candidates = _SameRequirement(kind, violation, runner.limits.shrink_runs)
     case = Case(raw, run.seed, violation.counterexample.time_us)
     case = _ScheduleShrinker(case, candidates).run()
     shrunk = runner.run(from_value(case.raw), case.seed, trace=True)
-    reason = outcome.reason if run.error else dict(reversed(failures(shrunk)))[kind].why
+    violation = _first_violation(shrunk, kind)
+    reason = outcome.reason if run.error else violation.why
     outcome = replace(outcome, reason=reason, scenario=yaml_text(case.raw))
     yield outcome  # restarts the time limit
-    yield replace(outcome, explanation=explain(shrunk, kind))
+    if (explanation := explain(shrunk, kind)) is not None:
+        reworded = in_handouts_words(explanation, spec.name, shrunk, violation)
+        if reworded.happened != explanation.happened:
+            outcome = replace(outcome, reason=reworded.happened)
+        yield replace(outcome, explanation=reworded)

@@ -66,7 +66,7 @@ stages:
         checks:
           - strong-completeness: {bound: 3s}
           - strong-accuracy
-          - splitbrain.classroom.grading.checks:message_rate: {limit: 24}
+          - splitbrain.classroom.grading.checks:message_rate_per_peer: {limit: 12}
         duration: 23500ms
       - nodes: 5
         faults:
@@ -75,14 +75,14 @@ stages:
           - {at: 27s, for: 1us, crash: all}
         checks:
           - eventual-strong-accuracy: {bound: 3s}
-          - splitbrain.classroom.grading.checks:message_rate: {limit: 48}
+          - splitbrain.classroom.grading.checks:message_rate_per_peer: {limit: 12}
         duration: 35s
         seeds: [1]
       - nodes: 2
         faults: [{at: 1s, for: 60s, partition: [[n1]]}]
         checks:
           - eventual-strong-accuracy: {bound: 3s}
-          - splitbrain.classroom.grading.checks:message_rate: {limit: 12}
+          - splitbrain.classroom.grading.checks:message_rate_per_peer: {limit: 12}
         duration: 65s
         seeds: [1]
   - name: adaptation
