@@ -30,8 +30,8 @@ from splitbrain.sim.units import format_duration
 _VOTING = "a participant votes no if the transaction is in its refuses, and yes otherwise"
 _VALIDITY = "a commit needs a yes from every participant, and a no from none (Validity)"
 _NO_NEEDLESS_ABORTS = (
-    "if nothing delays the votes, every node decides: abort if a participant refuses, and commit "
-    "otherwise (No needless aborts)"
+    "if the votes can arrive within 200 ms, every node decides: abort if a participant refuses, "
+    "and commit otherwise (No needless aborts)"
 )
 _NO_VOTERS_ABORT = "a participant that votes no decides abort, without waiting for the coordinator"
 _PUBLISHING = "a node answers Publish with sb.ok() in the same handler"
