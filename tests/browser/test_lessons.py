@@ -74,14 +74,14 @@ def test_gossip_lesson_tells_removed_nodes_from_infective_ones(open_page: Any) -
     one = lesson("gossip-spread")
     scene = play(one)
     page = open_page(scene.run, data={"guide": guide(one, scene)}, reduced_motion="reduce")
-    page.keyboard.press("5")  # a chapter without a question, which would cover the later events
-    for us in (4_000_000, scene.run.end_us):
+    page.keyboard.press("5")  # "The rumor dies out"
+    for us in (4_000_000, page.evaluate("splitbrain.now")):
         page.evaluate("us => splitbrain.goTime(us)", us)
         words = page.evaluate("splitbrain.run.nodes.map((_, at) => splitbrain.topology.words(at))")
         nodes = scene.run.scenario.nodes
         shown = {node for node, text in zip(nodes, words, strict=True) if "removed" in text}
         assert shown == {node for at, node, _, _ in scene.observations("Removed") if at <= us}
-    assert shown
+    assert shown == {node for _, node, _, _ in scene.observations("Learned")}
     page.close()
 
 

@@ -48,6 +48,12 @@ def last_push(scene: Scene, after: int) -> Event | None:
     return pushes[-1] if pushes else None
 
 
+def last_removal(scene: Scene, after: int) -> Event | None:
+    """Find the event at which the last node is removed, or else the last push."""
+    removals = [event for _, _, _, event in scene.observations("Removed")]
+    return scene.events[removals[-1]] if removals else last_push(scene, after)
+
+
 def reaches(node: str) -> Find:
     """Return a function that finds the next delivery of a Push message to ``node``."""
     return happens(f"kind=message type=Push node={node}")
@@ -57,6 +63,7 @@ def facts(scene: Scene) -> Facts:
     """Compute the uninformed nodes and the dissemination times for the lesson text."""
     learned = [at_us for at_us, _, _, _ in scene.observations("Learned")]
     end = last_push(scene, -1)
+    removal = last_removal(scene, -1)
     half_us = learned[len(scene.run.scenario.nodes) // 2 - 1] - learned[0]
     return {
         "nodes": len(scene.run.scenario.nodes),
@@ -65,6 +72,7 @@ def facts(scene: Scene) -> Facts:
         "count": len(missed(scene)),
         "half": f"{half_us / 1e6:.1f}",
         "end": f"{(end['t'] if end else 0) / 1e6:.1f}",
+        "removed": f"{(removal['t'] if removal else 0) / 1e6:.1f}",
     }
 
 
@@ -187,9 +195,9 @@ LESSON = Lesson(
         ),
         Step(
             "The rumor dies out",
-            """By {end} s, every infective node has pushed to an informed peer, and stops. Nothing
-            failed, yet {missed} never got the update: the *residue*.""",
-            last_push,
+            """By {removed} s, every infective node has pushed to an informed peer, and is removed.
+            Nothing failed, yet {missed} never got the update: the *residue*.""",
+            last_removal,
             path=5,
             panels=("topology",),
         ),
