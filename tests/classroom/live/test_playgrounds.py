@@ -181,3 +181,9 @@ def test_invalid_network_condition_is_rejected(action):
     with pytest.raises((FieldError, ScenarioError)):
         act(room, action, 1000)
     assert len(room.session.branches) == 1
+
+
+def test_every_key_of_a_rooms_state_and_offers_is_documented():
+    room = room_of("raft")
+    for method in (room.state, room.offers):
+        assert [key for key in method() if f"``{key}``" not in method.__doc__] == []

@@ -1,7 +1,35 @@
 """Shares a live session between one teacher and many viewers.
 
-The server passes commands to `Room.do` and waits for updates with `Room.news`. A worker thread
-advances the current branch in small time slices, releasing the lock between them.
+Suppose that the teacher crashes n4 in Raft's playground, 0.4 s into the run. The page sends:
+
+    {"do": "act", "act": {"crash": "n4"}, "us": 400000, "until": "1400ms", "run": 0}
+
+`Room.do` adds the crash to the scenario, simulates that until 1.4 s, and replies:
+
+    {"at_us": 400000, "text": "n4 crashes at 400ms", "version": 1, "run": 1, …}
+
+The rest of the reply is `Room.state`, which `Room.news` also sends to the students' pages. Each
+page sees that ``version`` has grown, and loads the new events from `Room.data`. The crash has made
+a new run, so a second action with ``"run": 0`` would be refused with an `error_body`.
+
+A page only plays recorded events. When it comes close to their end, it sends ``{"do": "run",
+"until": …}``. A worker thread then advances the run in small time slices, releasing the lock
+between them.
+
+The animated picture (``views/viewer/app/playground.js``) has four modes. It tells them apart by
+the data in its page: ``sb.live`` exists if a room serves the page, ``given()`` is the
+``playground`` of `Room.offers`, and ``cluster()`` looks for the key ``cluster`` in the state.
+
+| mode | command | has | the run advances | an action happens |
+|---|---|---|---|---|
+| stored run | ``view`` | none of them | no more | never |
+| served scenario | ``serve FILE`` | ``sb.live`` | to its end or ``--until`` | at the time shown |
+| playground | ``serve raft`` | also ``given()`` | as the page asks | at the time shown |
+| real cluster | ``serve raft --on grpc`` | also ``cluster()`` | in real time | now |
+
+Only a playground has sliders for parameters, and rules to remove (`playground_commands`). A real
+cluster has a subclass of `Room` (`cluster_room`), and so has the browser lab
+(`site.offline_classroom`).
 """
 
 from __future__ import annotations
@@ -43,7 +71,11 @@ class StaleRunError(FieldError):
 
 
 def error_body(error: FieldError | ScenarioError) -> dict[str, Any]:
-    """Build the JSON response to a rejected command, which lists each validation error."""
+    """Build the JSON response to a rejected command.
+
+    ``mistakes`` lists each error as ``{given, allowed, hint}``. ``error`` and ``allowed`` repeat
+    the first one.
+    """
     found = error.problems if isinstance(error, ScenarioError) else error.errors
     details = [
         {"given": repr(one.given)[:200], "allowed": one.allowed, "hint": one.hint} for one in found
@@ -212,7 +244,19 @@ class Room:
     def state(self) -> dict[str, Any]:
         """Return the live session's status as JSON data.
 
-        Its ``version`` identifies the viewer data that `data` currently returns.
+        * ``room``: a name that changes when the server restarts, and the counters with it.
+        * ``serial``: counts the changes of this status.
+        * ``version``: identifies the viewer data that `data` currently returns.
+        * ``run``: counts the runs. An action or another branch makes a new one; more events do not.
+        * ``branch``: the name of the current one among ``branches`` (`export.branch_summary`).
+        * ``until_us``: how far the run has been simulated.
+        * ``stop_us``: how far it will be simulated, unless a page asks for more.
+        * ``duration_us``: the scenario's end.
+        * ``over``: whether the run has ended, or has filled a playground's page.
+        * ``next_end_us``: the end after the command ``continue``, or null if that is not possible.
+        * ``forbidden_step``: in a rule's run, its `ForbiddenStep`; otherwise null.
+        * ``error``: the exception that has stopped the run, or "".
+        * ``working``: whether a slow command is in progress.
         """
         with self._lock:
             course, scenario = self.session.course, self.session.branch.scenario
@@ -246,8 +290,10 @@ class Room:
     def offers(self) -> dict[str, Any]:
         """List the choices that the viewer offers for user actions.
 
-        These are the nodes, the clients, and the commands and operations that can be invoked, with
-        their arguments.
+        * ``nodes``, ``clients``: their names.
+        * ``commands``, ``operations``: the arguments of each call at a client, and at a node.
+        * ``playground``: the fields of the `Playground`, or null for an ordinary scenario.
+        * ``rules``: the fields of each `Rule` that can be removed.
         """
         scenario = self.session.branch.scenario
         clients: tuple[str, ...] = ()
@@ -300,6 +346,11 @@ class Room:
         * ``look``: broadcast the teacher's time ``us``, ``chapter`` and ``view`` (URL fragment).
         * ``reveal``: ``show`` the ``tally`` or ``solution`` of the question in chapter ``title``.
         * ``replay``: rerun the branch headless and compare the traces.
+
+        The reply is the `state`. ``act`` adds its time ``at_us`` and its description ``text``, and
+        ``set`` adds a ``text`` if it had to drop actions. Four commands reply without the state:
+        ``save`` with ``{text}``, ``replay`` with ``{digest, same}``, and ``look`` and ``reveal``
+        with ``{}``.
 
         Raises FieldError or ScenarioError if the command is invalid.
         """

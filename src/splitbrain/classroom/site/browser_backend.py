@@ -1,7 +1,34 @@
 """The browser lab's Python backend, which exchanges JSON commands and responses with the page.
 
-It also runs outside a browser. The user supplies scenario YAML and, optionally, the source of the
-module that the scenario names with ``protocol: module:Class``.
+Suppose that a student types ``nodes: many`` into the editor. The page sends ``{"do": "check",
+"scenario": TEXT}`` to `Lab.answer`, which calls `Lab.do_check`. The reply says what to underline:
+
+    {"mistakes": [{"in": "scenario", "line": 2, "column": 8, "text": "nodes: given 'many', …"}]}
+
+Any command can get that reply. ``in`` is ``scenario``, ``protocol`` or ``run``. Otherwise the
+replies have these keys, where ``page`` is the viewer's HTML:
+
+| command | reply |
+|---|---|
+| ``check`` | ``name``, ``seed`` |
+| ``run`` | those, and ``verdict``, ``why``, ``digest``, ``evaluated``, ``report``, ``page`` |
+| ``grade`` | ``verdict``, ``why``, ``digest``, ``seed``, ``report``, ``page``, ``picture`` |
+| ``source`` | ``files``, the text of each by its path |
+| ``copy`` | ``scenario`` and ``protocol``, for the two editors |
+| ``variant``, ``live``, ``play``, ``lesson`` | ``page`` |
+| ``ask`` | ``status`` and ``told``: the HTTP status and the body that ``serve`` would send |
+| ``go_on`` | ``more``, and ``news`` by topic as in `Room.news` |
+
+Before its reply, a command may send updates ``{"told": KIND, …}``. The kinds are ``output``
+(printed ``text``), ``clear`` (forget that text), ``seed`` (the one being tried), ``progress`` (the
+``part`` that is done) and ``verdict`` (the reply's verdict, before the page is ready).
+
+``live``, ``play`` and ``lesson`` open a room, as ``serve`` does; `live.shared_session` describes
+its replies. A tab has no server, so the viewer's requests arrive as ``ask``. It has no threads
+either, so the page repeats ``go_on`` to advance the run, until ``more`` is false.
+
+The user supplies scenario YAML and, optionally, the source of the module that the scenario names
+with ``protocol: module:Class``. The backend also runs outside a browser.
 """
 
 from __future__ import annotations

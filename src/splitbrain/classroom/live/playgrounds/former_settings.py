@@ -1,4 +1,13 @@
-"""The playgrounds' settings in earlier releases, with which their stored folders resume."""
+"""The playgrounds' settings in earlier releases, with which their stored folders resume.
+
+Suppose that a teacher ran ``serve heartbeat --out week3`` with release 0.7, and runs it again
+today. The folder's scenario has the check ``eventually-perfect``, but today's playground has
+``timely-detection``. A folder resumes only with the scenario that it was stored with, so this one
+would be refused. `with_stored_settings` recognizes the stored check as a former default, and puts
+it in place of today's. The class then resumes with its branches and verdicts as they were.
+
+When you change a setting in a playground's file, add its old value to `_FORMER_VALUES`.
+"""
 
 from __future__ import annotations
 
@@ -69,14 +78,17 @@ def with_stored_settings(raw: Mapping[str, Any], stored: Mapping[str, Any]) -> M
     if not former:
         return raw
     defaults = read_raw(Path(__file__).with_name(f"{raw['name'].removesuffix(_SUFFIX)}.yaml"))
-    default, given, kept = (values_at(one, former) for one in (defaults, raw, stored))
+    default_values = values_at(defaults, former)
+    user_values = values_at(raw, former)
+    stored_values = values_at(stored, former)
     paths = [
         path
         for path, values in former.items()
-        if given.get(path) == default[path] and kept.get(path) in values
+        if user_values.get(path) == default_values[path] and stored_values.get(path) in values
     ]
-    restored = {path: kept[path] for path in paths if path in kept}
-    return with_values(raw, restored, without=[path for path in paths if path not in kept])
+    restored = {path: stored_values[path] for path in paths if path in stored_values}
+    absent = [path for path in paths if path not in stored_values]
+    return with_values(raw, restored, without=absent)
 
 
 def _former_values(raw: Mapping[str, Any]) -> Mapping[str, tuple[Any, ...]]:

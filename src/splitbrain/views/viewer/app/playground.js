@@ -1,5 +1,6 @@
 // The picture of a playground, a served scenario or a stored run: its layout, controls and narration.
 // It is a panel that fills the page. playground_picture.js draws the nodes, and playground_protocols.js each protocol's state.
+// classroom/live/shared_session.py describes its four modes, and the commands and replies that it exchanges.
 
 const { el } = sb;
 const SPEEDS = [0.25, 0.5, 1, 2, 4, 8]; // multiples of the default speed
