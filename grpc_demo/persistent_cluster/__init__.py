@@ -27,9 +27,10 @@ import sys
 import time
 from collections.abc import Iterable
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from splitbrain.grpc_demo.certificates import Authority
+from splitbrain.grpc_demo.config import NodeConfig, build_process
 from splitbrain.grpc_demo.credentials import NODE, Credentials
 from splitbrain.grpc_demo.disk.atomic_files import lock_holder, replace_file
 from splitbrain.grpc_demo.disk.storage_ids import storage_id
@@ -66,10 +67,13 @@ class PersistentCluster(LocalCluster):
 
     ``demonstration`` is empty, except in the temporary cluster of ``serve raft --on grpc``. There
     it has the ``process`` class, the ``latency_s`` of messages and the scenario's ``changes``.
+    ``manifest`` is the file that was read. If that is the backup, ``damage`` may say why.
     """
 
     def __init__(self, directory: Path, described: dict[str, Any]) -> None:
         self.described = described
+        self.manifest = directory / MANIFEST_FILES[0]
+        self.damage = ""
         nodes = tuple(described["nodes"])
         super().__init__(directory, nodes, parameters=described["parameters"], tls=True)
         self.addresses = dict(described["nodes"])
@@ -149,7 +153,7 @@ class PersistentCluster(LocalCluster):
     @classmethod
     def find(cls, directory: Path) -> PersistentCluster:
         """Load the cluster in ``directory``; raise NoCluster if it is missing or unreadable."""
-        path, described = _read_manifest(directory)
+        path, described, damage = _read_manifest(directory)
         if not isinstance(described, dict) or described.get("schema") != SCHEMA:
             raise NoCluster(
                 f"the cluster manifest {path} has an unsupported schema: its 'schema' field "
@@ -161,6 +165,8 @@ class PersistentCluster(LocalCluster):
         if not whole or not all(isinstance(a, str) for a in described["nodes"].values()):
             raise NoCluster(f"{path} is damaged: it lacks nodes, voters or parameters")
         cluster = cls(directory, described)
+        cluster.manifest = path
+        cluster.damage = damage
         if cluster._is_copy():
             # The manifest still has the original cluster's addresses, and the two share their
             # certificates. Without new ports, requests for the copy would reach the original.
@@ -188,9 +194,7 @@ class PersistentCluster(LocalCluster):
         The initial Raft voters are listed only for the cluster's original nodes, not for nodes that
         joined later.
         """
-        first = self.described["voters"]
-        voters = first if node in first else []
-        self._parameters = json.dumps({**self.described["parameters"], "voters": voters})
+        self._parameters = json.dumps(self._parameters_of(node))
         command = super().command(node)
         if self.recording.is_active:
             command += ["--record", str(self.recording.steps(node))]
@@ -198,6 +202,25 @@ class PersistentCluster(LocalCluster):
         if self.demonstration:
             command += ["--latency", str(self.demonstration["latency_s"])]
         return command
+
+    def _parameters_of(self, node: str) -> dict[str, Any]:
+        first = self.described["voters"]
+        voters = first if node in first else []
+        return {**self.described["parameters"], "voters": voters}
+
+    def validate_parameters(self) -> None:
+        """Raise ValueError if a node would refuse the parameters in the manifest."""
+        for node in self.nodes:
+            config = NodeConfig(
+                id=node,
+                directory=self.directory / node,
+                listen=self.addresses[node],
+                peers=self.addresses,
+                process=self._process,
+                parameters=self._parameters_of(node),
+                certificates=self.certificates,
+            )
+            build_process(config)
 
     def delete(self) -> None:
         """Delete the files of a stopped cluster, and its directory unless it has others."""
@@ -396,12 +419,18 @@ class PersistentCluster(LocalCluster):
         self.save()
 
 
-def _read_manifest(directory: Path) -> tuple[Path, Any]:
-    """Return the path and contents of the cluster manifest, falling back to its backup."""
+class _Manifest(NamedTuple):
+    path: Path
+    contents: Any
+    damage: str  # of the file that was tried before this one
+
+
+def _read_manifest(directory: Path) -> _Manifest:
+    """Read the cluster manifest, falling back to its backup."""
     damage = ""
     for path in (directory / name for name in MANIFEST_FILES):
         try:
-            return path, json.loads(path.read_bytes())
+            return _Manifest(path, json.loads(path.read_bytes()), damage)
         except (FileNotFoundError, NotADirectoryError):
             pass
         except ValueError as error:

@@ -169,6 +169,42 @@ def test_a_wrong_parameter_is_refused_before_anything_starts(
     assert not (folder / "cluster").exists()
 
 
+@pytest.mark.parametrize(
+    ("name", "value"),
+    [("no_such_option", "5s"), ("keep_alive", "soon"), ("window", 0), ("pre_vote", [1])],
+)
+def test_a_wrong_parameter_in_the_manifest_is_the_users_error(
+    name: str, value: object, splitbrain: Splitbrain, folder: Path
+) -> None:
+    cluster = PersistentCluster.create(folder / "cluster", 3, {name: value})
+    written = cluster.manifest.read_text()
+    for words in (["up", "--detach"], ["add"], ["rescue", "n1"]):
+        done = splitbrain("cluster", *words)
+        assert done.exit_code == 2
+        assert str(Path("cluster/cluster.json")) in done.stderr and name in done.stderr
+        assert "usage" not in done.stderr
+    assert splitbrain("cluster", "down").exit_code == 0
+    assert not list(cluster.directory.glob("*.log"))  # no node was launched
+    assert cluster.manifest.read_text() == written
+
+
+def test_an_edit_that_breaks_the_manifest_is_reported(splitbrain: Splitbrain, folder: Path) -> None:
+    cluster = PersistentCluster.create(folder / "cluster", 1)
+    edited = cluster.manifest.read_text().replace('"trailing": 1000', '"trailing": 10,')
+    cluster.manifest.write_text(edited)
+    done = splitbrain("cluster", "add")
+    assert "cluster.json is damaged" in done.stderr and "using its backup" in done.stderr
+
+
+def test_set_for_an_existing_cluster_names_the_file_to_edit(
+    splitbrain: Splitbrain, folder: Path
+) -> None:
+    PersistentCluster.create(folder / "cluster", 1)
+    done = splitbrain("cluster", "up", "--set", "keep_alive=5s")
+    assert done.exit_code == 2
+    assert f"{Path('cluster/cluster.json')} and restart each node" in done.stderr
+
+
 def test_a_cluster_that_is_down_says_so(splitbrain: Splitbrain, folder: Path) -> None:
     PersistentCluster.create(folder / "cluster", 3)
     done = splitbrain("cluster", "get", "x")

@@ -177,8 +177,9 @@ def _open_or_create(
         )
     if parameters:
         raise CommandError(
-            f"{folder} already holds a cluster; --set applies only to a new cluster, so "
-            f"choose another --dir"
+            f"{folder} already holds a cluster, and --set applies only to a new cluster; change "
+            f'"parameters" in {folder / "cluster.json"} and restart each node, or choose another '
+            "--dir"
         )
     return cluster
 

@@ -90,6 +90,16 @@ def open_cluster(folder: Path) -> PersistentCluster:
         ) from None
 
 
+def require_valid_parameters(cluster: PersistentCluster) -> None:
+    """Raise CommandError if no node could start, because users edit the parameters in the file."""
+    if cluster.damage:
+        note(f"{cluster.damage}; using its backup {cluster.manifest}, which lacks any edit")
+    try:
+        cluster.validate_parameters()
+    except ValueError as error:
+        raise CommandError(f'{cluster.manifest}, under "parameters": {error}') from None
+
+
 def interrupt_on_termination() -> None:
     """Treat SIGTERM and a closed terminal like Ctrl-C."""
 

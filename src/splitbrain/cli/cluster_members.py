@@ -15,6 +15,7 @@ from splitbrain.cli.cluster_common import (
     note,
     open_cluster,
     require_node,
+    require_valid_parameters,
     statuses,
     with_folder,
 )
@@ -102,6 +103,7 @@ def _ask(cluster: PersistentCluster, node: str, method: str, request: Any) -> No
 def add(folder: Path) -> None:
     """Start one more node, and make it a member once it has caught up with the others."""
     cluster = open_cluster(folder)
+    require_valid_parameters(cluster)
     node = join(cluster)
     print_text(f"{node} is a member, at {cluster.addresses[node]}")
 
@@ -197,6 +199,7 @@ def rescue(node: str, folder: Path) -> None:
             f"a majority of the nodes follows {leader}: the cluster needs no rescue, which "
             "is only for a cluster that has permanently lost its quorum"
         )
+    require_valid_parameters(cluster)
     cluster.down()
     left = surviving_logs(cluster)
     whole = [other for other, what in left.items() if what.whole]

@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 from typing import TYPE_CHECKING
 
-from splitbrain.cli.cluster_common import leader_of, note, statuses
+from splitbrain.cli.cluster_common import leader_of, note, require_valid_parameters, statuses
 from splitbrain.cli.cluster_faults import share_partition
 from splitbrain.cli.cluster_members import (
     PATIENCE_S,
@@ -34,6 +34,8 @@ def start(there: PersistentCluster) -> None:
     from splitbrain.grpc_demo.persistent_cluster.data_directories import data_loss_reason
 
     down = [node for node in there.nodes if there.process_of(node) is None]
+    if down:
+        require_valid_parameters(there)
     unusable = {node: why for node in down if (why := data_loss_reason(there, node))}
     able = [node for node in down if node not in unusable]
     note(f"starting {', '.join(able)} in {there.directory}" if able else _nothing_to_start(down))
