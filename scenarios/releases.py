@@ -5,10 +5,17 @@ scenario key ``release``, which then travels with the scenario: to a campaign's 
 shrinker, and into the files that they write. Code that changes what a seed produces asks
 ``scenario.release`` through a property of its own, so that this module lists all such changes.
 
-Verdicts and metrics do not depend on the release, because a wrong result is not worth repeating.
-The exceptions are a check that has become more lenient, and would let a stored failure pass
-(``converged`` and ``jobs``), and one that extends a run, and so has events of its own
-(``recovers``).
+A correction of a verdict, a metric or a text gets no property, because a wrong result is not worth
+repeating. Some existing properties do change the verdict of a run with the same events, and they
+stay. ``docs/compatibility.md`` describes each case:
+
+* ``converged`` and ``jobs``: `Release.allows_for_unfinished_work`, `Release.allows_for_spreading`
+* ``recovers``: `Release.extends_runs`, `Release.judges_end_of_recovery`,
+  `Release.recovers_from_actual_end`
+* ``progress``: `Release.checks_retries_only_if_generated`
+* ``raft-logs``: `Release.places_restarted_lists`
+* every check with a deadline: `Release.ends_all_losses`
+* the rule that a listed fault must have an effect: `Release.keeps_repeating_entries`
 
 If a scenario without the key fails, but passes with the defaults that `Release.derives_timing` and
 `Release.interleaves_backlog` replaced, its report says so and names the former values.
