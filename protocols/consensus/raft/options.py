@@ -25,7 +25,8 @@ class RaftOptions:
         heartbeat_us: The interval between the leader's heartbeats, well below the shortest election
             timeout.
         pre_vote: Whether a server asks if it could win before it raises its term (§9.6), so that
-            one that was cut off does not depose a healthy leader.
+            one that was cut off does not depose a healthy leader. A server that has recently heard
+            from a leader refuses a pre-vote even if ``sticky_leader`` is false.
         check_quorum: Whether a leader steps down if it has not heard from a majority within the
             shortest election timeout (§6.2).
         sticky_leader: Whether a server disregards requests for votes within the shortest election
