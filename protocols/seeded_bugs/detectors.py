@@ -138,7 +138,9 @@ class StaleCounted(PushHeartbeat):
 
     @on(Heartbeat)
     def receive_heartbeat(self, ctx: Context, src: NodeId, m: Heartbeat) -> None:
-        self.record_heartbeat(ctx, src, self.watched[src], (m.generation, m.sequence), ctx.now())
+        watch = self.watched.get(src)
+        if watch is not None:
+            self.record_heartbeat(ctx, src, watch, (m.generation, m.sequence), ctx.now())
 
 
 @process(clock=True)
@@ -200,8 +202,9 @@ class SenderClockTrusted(PushHeartbeat):
 
     @on(StampedHeartbeat)
     def receive_stamped_heartbeat(self, ctx: Context, src: NodeId, m: StampedHeartbeat) -> None:
-        watch, number = self.watched[src], (m.generation, m.sequence)
-        if number > watch.heard:
+        watch = self.watched.get(src)
+        number = (m.generation, m.sequence)
+        if watch is not None and number > watch.heard:
             self.record_heartbeat(ctx, src, watch, number, m.sent_us)
 
 
