@@ -20,6 +20,7 @@ from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.process.class_loading import Protocol, hints_of
 from splitbrain.scenarios.process.client_settings import CLIENT
+from splitbrain.scenarios.process.core_protocols import registered_name
 from splitbrain.scenarios.process.registry import resolve
 from splitbrain.scenarios.process.seeded_bugs import (
     SEEDED_BUGS,
@@ -295,7 +296,9 @@ def with_command_fields(kinds: Kinds, parameters: object, node_parameters: objec
 
 
 def _bundled_variants(kinds: Kinds, name: object) -> dict[str, Protocol]:
-    affected = [protocol for protocol in kinds.protocols if name in seeded_bugs_for(protocol)]
+    bug = SEEDED_BUGS.get(name) if isinstance(name, str) else None
+    owner = None if bug is None else bug.protocol
+    affected = [protocol for protocol in kinds.protocols if registered_name(protocol) == owner]
     if not affected and len(kinds.protocols) > 1:
         fits = [bug for protocol in kinds.protocols for bug in seeded_bugs_for(protocol)]
         raise SEEDED_BUGS.unknown(name, fits, f"a seeded bug of {kinds}")

@@ -388,9 +388,10 @@ def buggy_variant(name: object, protocol: str) -> Protocol:
     known = SEEDED_BUGS.get(name) if isinstance(name, str) else None
     if known is None:
         raise SEEDED_BUGS.unknown(name, fits, f"a seeded bug of {protocol}")
-    hint = f"{name} belongs to {known.protocol}"
     if known.protocol == registered_name(protocol):
-        hint = f"no scenario shows {name}; it is caught by {known.tools['unit test']}"
+        hint = f"it is caught by {known.tools['unit test']}"
+        raise FieldError(name, "another seeded bug, because no scenario shows this one", hint=hint)
+    hint = f"{name} belongs to {known.protocol}"
     raise FieldError(name, f"a seeded bug of {protocol}: {', '.join(fits) or 'none'}", hint=hint)
 
 

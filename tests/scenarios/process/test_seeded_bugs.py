@@ -16,6 +16,7 @@ from benchmarks.mistakes import caught, scenario_with_bug, search
 from splitbrain.protocols.message_dependencies import declared_fields
 from splitbrain.scenarios.loader import from_value, groups, load, read_raw
 from splitbrain.scenarios.process import registry
+from splitbrain.scenarios.process.node_kinds import parse_kinds, with_seeded_bug
 from splitbrain.scenarios.process.seeded_bugs import (
     SEEDED_BUGS,
     SeededBug,
@@ -177,6 +178,13 @@ def test_bug_without_a_scenario_is_rejected() -> None:
     with pytest.raises(FieldError, match=r"caught by tests/protocols/detectors/test_mistakes\.py"):
         buggy_variant("pause-recorded", "heartbeat")
     assert "pause-recorded" not in seeded_bugs_for("heartbeat")
+
+
+@pytest.mark.parametrize("protocol", ["raft", {"server": "raft", "monitor": "heartbeat"}])
+def test_refusal_of_a_bug_without_a_scenario_lists_no_other_bugs(protocol: object) -> None:
+    with pytest.raises(FieldError, match="no scenario shows this one") as caught:
+        with_seeded_bug(parse_kinds(protocol), "lease-by-clock-alone")
+    assert not [name for name in seeded_bugs_for("raft") if name in str(caught.value)]
 
 
 def test_null_mistake_key_selects_the_correct_protocol() -> None:
