@@ -112,7 +112,7 @@ draw:
       - {traffic.client.deadline: 500ms, traffic.client.network-duplicates: false,
          assumptions.duplicates: false, parameters.session_lifetime: 500ms,
          checks.1: {linearizable: {steps: 20000}}, checks.2: {sequential: {steps: 20000}}}
-  disks_at_start:
+  disks_at_start:  # skipped for a class whose term or log is not durable
     one_of:
       - {}
       - {}

@@ -39,6 +39,10 @@ from splitbrain.sim.topology.topology import GraphTopology, Topology
 from splitbrain.sim.validation import FieldError
 
 
+class NotDurableError(FieldError):
+    """A scenario's initial state includes a field that the class does not keep on disk."""
+
+
 class _NodeParameters(NamedTuple):
     """One node's overrides as written, and all its parameters as parsed with them."""
 
@@ -298,7 +302,7 @@ def _initial_durable_fields(
     durable = spec_of(cls).durable
     for name in dict.fromkeys(name for fields in fields_of.values() for name in fields):
         if name not in durable:
-            raise FieldError(name, f"a durable field of {cls.__name__}: {', '.join(durable)}")
+            raise NotDurableError(name, f"a durable field of {cls.__name__}: {', '.join(durable)}")
     return dict(fields_of)
 
 

@@ -41,13 +41,13 @@ from splitbrain.scenarios.reading.setting_paths import (
     with_values,
     without_alias,
 )
+from splitbrain.scenarios.reading.skipped_draws import applicable_dimensions
 from splitbrain.sim.rng import Streams
 from splitbrain.sim.validation import FieldError, FieldErrors, format_field_path
 from splitbrain.sim.validation import Path as FieldPath
 
 _NOT_DRAWABLE = ("name", "title", "text", "seeds", "metrics", "sometimes", "draw", "drawn")
 _CORRELATE = "draw settings that depend on each other together, with one_of"
-_KEEP_ALIVE = "bundled_raft_keep_alive"  # an entry that ``fuzz-raft`` gained after release 0.7
 _MAX_KNOWN = 512  # with more configurations, few seeds of a campaign draw the same one
 _REUSES = ContextVar("reuses_configurations", default=False)
 _TRIES_VALUES = ContextVar("tries_drawn_values", default=True)
@@ -90,9 +90,7 @@ def read_with_draw(raw: Mapping[str, Any], source: Path | None) -> Scenario:
     if recorded := parse_draw(raw.get("drawn")):
         paths = [path for dimension in recorded.values() for path in dimension.paths]
         base = replace(base, drawn=values_at({**raw, "drawn": None}, paths))  # less to copy
-    dimensions = parse_draw(raw.get("draw"))
-    if _KEEP_ALIVE in dimensions and not _draws_keep_alive(base):
-        del dimensions[_KEEP_ALIVE]
+    dimensions = applicable_dimensions(base)
     if not dimensions:
         return base
     configuration_count = prod(map(len, dimensions.values()))
@@ -104,15 +102,6 @@ def read_with_draw(raw: Mapping[str, Any], source: Path | None) -> Scenario:
     if errors:
         raise FieldErrors(errors).with_path_prefix("draw")
     return replace(base, draw=space.draw)
-
-
-def _draws_keep_alive(scenario: Scenario) -> bool:
-    """Return whether the entry `_KEEP_ALIVE` applies.
-
-    A user's variant of Raft may predate the option, or have a parameter of the same name.
-    """
-    is_bundled = all(cls.__module__.startswith("splitbrain.") for cls in scenario.kinds.classes)
-    return is_bundled and scenario.release.draws_keep_alive
 
 
 def keep_replaced(loaded: Scenario, scenario: Scenario, concrete: Scenario) -> Scenario:
