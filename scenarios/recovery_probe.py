@@ -1,5 +1,14 @@
 """Extends a run to find out whether the system recovers, for the check ``recovers``.
 
+Suppose that a store is down from 2 s to 3 s, and then refuses all writes because it finds its old
+lock file. The run ends at 5 s, when reads have succeeded again but writes have not. That proves
+nothing yet, since the check allows 60 s. So we continue the run until 63 s, and no write succeeds.
+We then run it without the crash, and see that writes do succeed. Only now is there a violation:
+
+    VIOLATED: recovers: each type of operation succeeds again after the last fault
+      At 63.000s: no append, cas or put succeeded within 1m of the end of the last fault at 3s: 186
+        × the store is locked. Without the faults, such operations succeed. …
+
 Most runs show their recovery by themselves. For the others, a *probe* continues the run under a
 light load, until each type of operation has succeeded or the bound has passed. If a type still
 fails, a *control* repeats the probe without faults. Types that had succeeded again but were failing

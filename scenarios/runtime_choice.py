@@ -1,7 +1,15 @@
-"""Chooses the tracer for the Python commands with ``runtime: auto`` that are refused in process.
+"""Moves a Python command to ``runtime: ptrace`` if it cannot run in our own interpreter.
 
-A *trial* runs the scenario's first seed. The choice is a set of ordinary overrides, so whatever
-stores or repeats the scenario afterwards uses it without another trial.
+Suppose that ``python server.py`` opens a database with sqlite3. In our interpreter, or *in
+process*, that would reach the real disk, so the call raises `CannotRun`: a *refusal*. The *tracer*
+can run the command, as a real process whose system calls it simulates. So we set the runtime of
+that kind of node, print a notice, and start again:
+
+    runtime: auto chose parameters.runtime=ptrace (not simulated in process: in n1, an sqlite3
+    database file (sqlite3.connect))
+
+To find the refusals, a *trial* runs the scenario's first seed. The choice is a set of ordinary
+overrides, so whatever stores or repeats the scenario afterwards uses it without another trial.
 
 The trial leaves out ``nemesis: auto``. A campaign, a sweep or a run of several seeds begins with
 it, whereas a single run needs it only if it is refused. Setting ``runtime`` saves the trial, and

@@ -1,5 +1,13 @@
 """Pilot runs, which measure how fast a system is before any fault is generated for it.
 
+Suppose that five Raft servers run under ``nemesis: auto``, with a latency of 5 ms. A partition of
+10 ms would end before any of them noticed it, so the lengths of the faults must suit the system.
+Without faults, we see that its longest timer is typically set to 227 ms. When we crash its busiest
+node, the others react after 183 ms. The longer of these times, rounded, is the *time scale*, in
+multiples of which the faults are drawn. ``splitbrain run --verbose`` prints it:
+
+    nemesis: auto, time scale 200ms, 6 faults
+
 There is one run without faults, and one in which the busiest node crashes, or is isolated if the
 assumptions do not let it crash. Both use the scenario's base settings, not drawn ones. The timers
 that a Python program sets only rarely, such as once at start-up, are ignored.

@@ -7,8 +7,16 @@ Suppose that a file says only this:
     checks: auto
 
 We add five nodes, clients that keep the cluster busy, Raft's guarantees with time bounds that fit
-its parameters and the network, and a duration in which those bounds expire. The result is ordinary
-scenario data. A run stores that, so a later change of these defaults cannot affect a replay.
+its parameters and the network, and a duration in which those bounds expire. The report lists them:
+
+    assumed:
+      nodes: 5
+      duration: 5.8s
+      traffic: {clients: 3, think: 100ms, keys: 3, client: {timeout: 100ms}}
+      checks: [replicated-log, linearizable, {eventual-leader: {bound: 2.5s}}]
+
+The result is ordinary scenario data. A run stores that, so a later change of these defaults cannot
+affect a replay.
 
 In reading order:
 

@@ -1,8 +1,17 @@
 """The kinds of random fault. One `Kind` in the table at the end registers one for all nemeses.
 
-A kind is a fault keyword (``pause``) or a keyword and a variant (``partition:ring``). The functions
-here draw its faults for the explicit nemesis, from a `FaultSampler`. Its record also says whether
-and how ``nemesis: auto`` and Hypothesis draw it, and how coverage reports name it.
+Suppose that a user wants random pauses. Three generators can draw them, and each reads its own part
+of the row ``Kind("pause", _draw_pause, auto=[Auto(…)], strategy=Strategy(…))``:
+
+* The explicit nemesis, ``nemesis: {kinds: [pause]}``, calls `_draw_pause` with a `FaultSampler`.
+  It yields a fault such as ``{at: 4.953s, until: 4.996s, pause: n1, interleave: true}``.
+* ``nemesis: auto`` reads the `Auto`: it may pause nodes only if the system tolerates asynchrony.
+  `FaultPlanner` in ``scenarios/auto`` then draws the fault, in multiples of the time scale.
+* Hypothesis's ``fault_plans`` reads the `Strategy`, which gives the fault's class and the values
+  that its fields may take and shrink to.
+
+A kind is a fault keyword (``pause``) or a keyword and a variant (``partition:ring``). Its row also
+says how coverage reports name it.
 """
 
 from __future__ import annotations

@@ -1,4 +1,17 @@
-"""Starts and ends the faults of nodes, and of their clocks and disks."""
+"""Starts and ends the faults of nodes, and of their clocks and disks.
+
+Suppose that three faults crash n2: from 1 s to 4 s, from 2 s to 3 s, and from 3.5 s to 5 s. The end
+of one must not undo another, so we list the faults that keep n2 down, and restart it when that list
+is empty. We also count the effects of each fault, in ``usage.touched``. The first has crashed n2.
+The second and the third found it down, but the third kept it down for longer, which counts. The
+second changed nothing, so the run did not test what it was meant to:
+
+    1.000s ! n2 crashes
+    5.000s + n2 restarts
+    …
+    INCONCLUSIVE: the checks hold, but a fault had no effect: n2 crashes at 2s and recovers at 3s;
+      change it, or give it `optional: true`
+"""
 
 from __future__ import annotations
 

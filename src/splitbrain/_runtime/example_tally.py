@@ -1,5 +1,13 @@
 """Counts the conclusive examples of a test, so that a test without any does not pass.
 
+Suppose that a test checks ``scenarios("raft", duration="3s", checks=["linearizable"])``, but has no
+traffic. No example has an operation, so none violates the check, and Hypothesis would pass the
+test. `check` therefore adds each example to the test's *tally*. After the test, the pytest plugin
+reads the tally's `problem`, and fails with it:
+
+    no example was conclusive for linearizable (10 ran): cannot infer the model of the history: no
+    operation was recorded
+
 The pytest plugin opens a `Tally` for each test. Every pytest session imports this module, so it
 does not import the simulator.
 """

@@ -1,4 +1,14 @@
-"""Reruns the failure of a program, which may depend on inputs that are not simulated."""
+"""Reruns the failure of a program, which may depend on inputs that are not simulated.
+
+Suppose that an asyncio server takes its request ids from a global counter of a library, and fails
+with seed 1. The counter outlives the run, so the same seed will not give the same events again, and
+the user could not debug the failure. Before we report it, we run the seed a second time and compare
+the two runs. The failure stands either way, but a difference adds a warning:
+
+    nondeterminism in store: seed 1 ran differently when repeated, so its failure may not replay;
+    list libraries with global state in the parameter `isolate`, and look for C extensions and sets
+    of objects
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,17 @@
-"""Generates the examples of a bundled scenario or a scenario file, as a campaign does its seeds."""
+"""Generates the examples of a bundled scenario or a scenario file, as a campaign does its seeds.
+
+Suppose that a test draws from ``scenarios("raft.yaml", traffic=None)``, and that the file checks
+``replicated-log`` and ``linearizable``. We load the file with that override as a *template*, and
+add ``nemesis: auto`` if it has no nemesis. Each example is the scenario that the template draws for
+one seed, without the optional faults that Hypothesis chooses to remove.
+
+Without traffic, ``linearizable`` has nothing to check, which would fail the test. But the test only
+inherited that check. So we give the test's tally a *control*, ``without_overrides``, which runs ten
+seeds of the file as it is. The check holds there, so the test passes with a warning:
+
+    UserWarning: no example was conclusive for linearizable (10 ran): cannot infer the model of the
+    history: no operation was recorded
+"""
 
 from __future__ import annotations
 

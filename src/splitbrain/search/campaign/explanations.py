@@ -1,4 +1,18 @@
-"""Explains one seed of each failure kind of a campaign, by running it again with a trace."""
+"""Explains one seed of each failure kind of a campaign, by running it again with a trace.
+
+Suppose that a campaign's summary has the failure kind ``error: AssertionError``. The workers kept
+no trace, so we run that kind's first seed again, with one. There are three outcomes:
+
+* The seed fails in the same way. The kind gets the explanation, which the report prints.
+* It does not, perhaps because the assertion read a global that earlier seeds had changed. The kind
+  gets None, and the campaign warns:
+
+      the failure error: AssertionError does not repeat when its seed runs alone; look for state
+      that survives from run to run, or unseeded randomness
+
+* We cannot tell, for example because the rerun is out of time. The kind gets no entry, and is
+  reported with neither an explanation nor that warning.
+"""
 
 from __future__ import annotations
 
