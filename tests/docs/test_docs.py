@@ -233,6 +233,7 @@ def test_links_and_anchors_exist() -> None:
     others = [*ROOT.glob("C*.md"), *ROOT.glob("benchmarks/*.md"), ROOT / "tests/README.md"]
     packages = ("protocols", "sim", "sim/programs", "scenarios", "grpc_demo")
     others += [ROOT / name / "README.md" for name in packages]
+    others += [ROOT / "src/splitbrain/README.md", *ROOT.glob("src/splitbrain/*/README.md")]
     for page in (*pages(), *others, *ROOT.glob("examples/*/README.md")):
         for link in re.findall(r"\]\(([^):]*)\)", FENCE.sub("", page.read_text("utf-8"))):
             assert link, page.name

@@ -10,8 +10,12 @@ from pathlib import Path
 
 import pytest
 
+import splitbrain as sb
 from splitbrain.scenarios.loader import find
 from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
+from splitbrain.views.plots import KINDS, view
+from splitbrain.views.plots.registry import MULTI_RUN_KINDS
+from splitbrain.views.plots.stored_plots import choose_plots
 from tests.interpreters import ROOT
 
 pytestmark = pytest.mark.moderate
@@ -19,6 +23,9 @@ pytestmark = pytest.mark.moderate
 
 PACKAGES = ("protocols", "sim", "scenarios", "grpc_demo")
 PROTOCOLS_README = (ROOT / "protocols/README.md").read_text(encoding="utf-8")
+FRONT_ENDS = ROOT / "src/splitbrain"
+# Such as "`fault_lanes` and `shade` in [swimlanes.py](plots/swimlanes.py)".
+NAMES_IN_FILE = re.compile(r"(?:`(\w+)`\s+and\s+)?`(\w+)`\s+in\s+\[[^]]+\]\(([^)]+\.py)\)")
 
 
 def linked_paths(folder: Path) -> set[Path]:
@@ -56,3 +63,54 @@ def test_functions_in_the_reading_order_are_defined_in_the_file_of_their_item() 
     assert ("consensus/raft/replication.py", "advance_commit_index") in named
     for path, name in named:
         assert f"def {name}(" in (ROOT / "protocols" / path).read_text(encoding="utf-8"), path
+
+
+def test_front_ends_readme_links_every_module_and_folder() -> None:
+    assert FRONT_ENDS / "README.md" in linked_paths(ROOT)
+    symbolic_or_generated = {FRONT_ENDS / name for name in (*PACKAGES, "_old_names")}
+    # A folder that has a README of its own is linked by that.
+    wanted = {
+        path / "README.md" if (path / "README.md").exists() else path
+        for path in modules_and_folders(FRONT_ENDS) - symbolic_or_generated
+    }
+    assert wanted - linked_paths(FRONT_ENDS) == set()
+
+
+@pytest.mark.parametrize("package", ["report", "search", "views", "classroom"])
+def test_readme_of_a_front_end_links_every_module_and_folder(package: str) -> None:
+    folder = FRONT_ENDS / package
+    assert modules_and_folders(folder) - linked_paths(folder) == set()
+
+
+@pytest.mark.parametrize("package", ["", "report", "search", "views"])
+def test_names_are_defined_in_the_file_that_a_front_ends_readme_links(package: str) -> None:
+    folder = FRONT_ENDS / package
+    mentions = NAMES_IN_FILE.findall((folder / "README.md").read_text(encoding="utf-8"))
+    assert mentions
+    for first, second, path in mentions:
+        source = (folder / path).read_text(encoding="utf-8")
+        for name in filter(None, (first, second)):
+            assert re.search(rf"\b(def|class) {name}\b", source), (path, name)
+
+
+def test_report_readme_links_every_module_that_yields_facts_of_the_timeline() -> None:
+    folder = FRONT_ENDS / "report"
+    modules = folder.glob("run_timeline/*.py")
+    topics = {path for path in modules if re.search(r"\bFact\(", path.read_text(encoding="utf-8"))}
+    assert topics and topics - linked_paths(folder) == set()
+
+
+def test_views_readme_lists_every_kind_of_plot() -> None:
+    text = (FRONT_ENDS / "views/README.md").read_text(encoding="utf-8")
+    first_cells = " ".join(re.findall(r"^\| (`.+?`) \|", text, re.MULTILINE))
+    assert set(re.findall(r"`(.+?)`", first_cells)) == {*KINDS, *MULTI_RUN_KINDS}
+
+
+@pytest.mark.slow
+def test_the_line_and_the_plot_that_the_readme_follows_are_those_of_the_run() -> None:
+    text = (FRONT_ENDS / "README.md").read_text(encoding="utf-8")
+    line = re.findall(r"```text\n(.+)", text)[0]
+    run = sb.run("raft")
+    assert line in str(run.timeline)
+    assert "`roles.png`" in text
+    assert "roles" in choose_plots(view(run), may_read_messages=False).kinds
