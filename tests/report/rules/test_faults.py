@@ -1,0 +1,374 @@
+"""The rules that word faults, fold their repetitions, and name the messages that they dropped."""
+
+import pytest
+
+from splitbrain.report.run_timeline import fault_words, stored_timeline
+from splitbrain.report.run_timeline.record import record_run
+from tests.report.rules.scripts import (
+    BecameLeader,
+    Began,
+    Learned,
+    Ping,
+    Pong,
+    Send,
+    Server,
+    SetTimer,
+    Timeout,
+    at,
+    lines,
+    page,
+    play,
+)
+
+pytestmark = pytest.mark.moderate
+
+CHATTER = [at(ms, "n1", Send("n2", Ping()), Send("n3", Ping())) for ms in range(5, 1000, 50)]
+
+
+def crash(nodes, ms, lasting=None):
+    return {"at": f"{ms}ms", "crash": nodes} | ({"for": f"{lasting}ms"} if lasting else {})
+
+
+@pytest.mark.parametrize(
+    ("steps", "role"),
+    [
+        ([at(100, "n1", BecameLeader(1)), at(100, "n1", Learned("a"))], " (leader)"),
+        ([at(300, "n1", BecameLeader(1))], ""),
+        ([at(100, "n1", Learned("a")), at(300, "n2", Learned("b"))], " (origin)"),
+        ([at(100, "n1", Learned("a")), at(150, "n1", Learned("b"))], ""),
+        ([at(100, "n1", Learned("a")), at(200, "n2", Learned("b"))], ""),
+        ([at(300, "n1", Began("A", ()))], " (coordinator)"),
+        ([at(100, "n2", Began("A", ())), at(150, "n1", Began("B", ()))], " (coordinator)"),
+        ([at(100, "n1", Began("A", ())), at(200, "n2", Began("B", ()))], ""),
+        ([at(300, "n2", Began("A", ())), at(350, "n1", Began("B", ()))], ""),
+    ],
+)
+def test_crashed_node_has_the_role_that_it_had_then(steps, role):
+    assert lines(play(*steps, faults=[crash("n1", 200, 10)]), "fault") == [f"200 n1{role} crashes"]
+
+
+@pytest.mark.parametrize(("earlier", "role"), [(10, " (coordinator)"), (11, "")])
+def test_latest_of_many_coordinators_has_no_role(earlier, role):
+    steps = [
+        at(100, "n2", *(Began(tx, ()) for tx in range(earlier))),
+        at(150, "n1", Began("T", ())),
+    ]
+    assert lines(play(*steps, faults=[crash("n1", 200)]), "fault") == [f"200 n1{role} crashes"]
+
+
+@pytest.mark.parametrize(
+    ("nodes", "expected"),
+    [
+        ([1, 3, 5], "n1 (leader), n3, n5"),
+        ([1, 3, 5, 7, 9, 11, 13], "n1 (leader) and 6 more"),
+        ([3, 5, 7, 9, 11, 13], "6 nodes"),
+    ],
+)
+def test_leader_is_named_even_among_too_many_nodes(nodes, expected):
+    faults = [crash([f"n{number}" for number in nodes], 200)]
+    run = play(at(100, "n1", BecameLeader(1)), nodes=13, faults=faults)
+    assert lines(run, "fault") == [f"200 {expected} crash"]
+
+
+def test_paused_node_that_crashes_does_not_resume():
+    faults = [{"at": "100ms", "pause": "n1"}, crash("n1", 200, 100)]
+    assert lines(play(faults=faults)) == ["100 n1 pauses", "200 n1 crashes", "300 n1 restarts"]
+
+
+def test_fault_that_ends_with_the_run_has_no_repair():
+    assert lines(play(faults=[crash("n1", 200, 800)])) == ["200 n1 crashes"]
+
+
+def test_repair_precedes_a_fault_of_the_same_time_and_both_precede_the_rest():
+    faults = [crash("n2", 200), crash("n1", 100, 100)]
+    assert lines(play(at(200, "n3", BecameLeader(1)), faults=faults))[1:] == [
+        "200 n1 restarts",
+        "200 n2 crashes",
+        "200 n3 leads term 1",
+    ]
+
+
+def test_crash_within_a_step_follows_what_the_step_did():
+    faults = [{"at": "0s", "after": {"observes": "BecameLeader"}, "crash": "trigger"}]
+    run = play(at(200, "n1", BecameLeader(1), Send("n2", Ping())), faults=faults)
+    assert lines(run) == ["200 n1 leads term 1", "200 n1 (leader) crashes"]
+
+
+def test_crash_of_another_node_than_the_one_that_took_the_step_comes_first():
+    faults = [{"at": "0s", "after": {"observes": "BecameLeader"}, "crash": "n2"}]
+    run = play(at(200, "n1", BecameLeader(1)), faults=faults)
+    assert lines(run) == ["200 n2 crashes", "200 n1 leads term 1"]
+
+
+@pytest.mark.parametrize(
+    ("fault", "words"),
+    [
+        ({"crash": ["n1", "n2"]}, "n1, n2 crash"),
+        ({"pause": "n1"}, "n1 pauses"),
+        ({"restart": "n1"}, "n1 restarts"),
+        ({"partition": {"bridge": "n2"}}, "partition: n1 | n3, connected only through n2"),
+        ({"partition": [["n1"]]}, "partition: n1 | n2, n3"),
+        ({"partition": {"from": "n1", "to": ["n2", "n3"]}}, "nothing gets from n1 to n2, n3"),
+        ({"partition": {"from": "n1", "to": "all"}}, "nothing gets from n1 to n2, n3"),
+        ({"fire": "n1", "type": "Timeout"}, "n1 times out early (Timeout)"),
+        ({"fire": ["n1", "n2"], "type": "Timeout"}, "n1, n2 time out early (Timeout)"),
+        ({"fire": "n1"}, "the next timer of n1 goes off early"),
+        (
+            {"fire": "n1", "type": "Due", "skip": 1},
+            "the next Due timer after 1 other of n1 goes off early",
+        ),
+        (
+            {"link": "leader", "loss": "100%"},
+            "messages to and from the leader: 100% lost (here n1)",
+        ),
+        ({"link": "n1", "loss": "100%"}, "messages to and from n1: 100% lost"),
+        ({"slow": "leader", "factor": 2}, "n1 takes 2 times as long for every step"),
+        ({"partition": "ring"}, "each node reaches only its two neighbours"),
+    ],
+)
+def test_words_of_a_fault_name_the_nodes_that_it_hit(fault, words):
+    steps = [at(1, node, SetTimer(Timeout(), 900)) for node in ("n1", "n2")]
+    if "leader" in fault.values():
+        steps.append(at(10, "n1", role="leader"))
+    nodes = 5 if fault.get("partition") == "ring" else 3
+    run = play(
+        *steps, *CHATTER[:4], nodes=nodes, protocol=Server, faults=[{"at": "100ms", **fault}]
+    )
+    assert fault_words(record_run(run)) == {0: words}
+
+
+@pytest.mark.parametrize(("nodes", "names"), [(3, "n1, n2 and n3"), (4, "n1–n4")])
+def test_fault_of_more_than_three_nodes_names_them_as_a_range(nodes, names):
+    run = play(nodes=nodes, faults=[{"at": "100ms", "clock_step": "all", "by": "1ms"}])
+    assert f" {names} " in fault_words(record_run(run))[0]
+
+
+@pytest.mark.parametrize(
+    ("nodes", "expected"),
+    [
+        (["n1"], "n1 stays down after the full disk; add a `recover` fault to restart it"),
+        (
+            ["n1", "n2"],
+            "n1, n2 stay down after the full disk; add a `recover` fault to restart them",
+        ),
+    ],
+)
+def test_full_disk_says_that_it_has_left_nodes_down(nodes, expected):
+    writes = [at(190, "n2", term=1), at(200, "n1", term=1)]
+    faults = [{"at": "100ms", "for": "300ms", "disk": nodes, "fault": "full"}, crash("n3", 700)]
+    run = play(*writes, protocol=Server, faults=faults)
+    assert lines(run, "exit") == [f"200 {expected}"]
+    assert "crash" in lines(run)[0]
+
+
+def test_full_disk_that_nobody_writes_to_is_not_said_to_crash_a_node():
+    run = play(protocol=Server, faults=[{"at": "100ms", "disk": "n1", "fault": "full"}])
+    assert fault_words(record_run(run)) == {0: "the disk of n1 is full"}
+
+
+def test_fault_without_an_effect_has_no_line_but_a_page_shows_a_partition():
+    faults = [
+        {"at": "100ms", "partition": [["n1"]]},
+        {"at": "200ms", "partition": {"from": "n2", "to": "n3"}},
+        {"at": "300ms", "link": "n1", "loss": "100%"},
+    ]
+    run = play(faults=faults)
+    assert lines(run) == []
+    assert page(run) == ["100 partition: n1 | n2, n3", "200 nothing gets from n2 to n3"]
+
+
+def test_release_is_listed_only_as_the_end_of_its_hold():
+    faults = [{"at": "100ms", "hold": "n1"}, {"at": "200ms", "release": "all"}]
+    assert [line[:3] for line in lines(play(*CHATTER, faults=faults))] == ["100", "200"]
+
+
+def test_fault_of_a_few_messages_has_no_repair():
+    fault = {"at": "100ms", "message": {"from": "n1", "to": "n2"}, "does": "drop", "times": 2}
+    assert lines(play(*CHATTER, faults=[fault]), "repair") == []
+
+
+def test_repair_names_its_partition_if_another_is_still_in_force():
+    faults = [{"at": "100ms", "for": "200ms", "partition": [["n2"]]}]
+    faults += [{"at": "200ms", "partition": [["n3"]]}]
+    assert lines(play(*CHATTER, faults=faults), "repair") == [
+        "300 the partition that began at 100ms heals"
+    ]
+
+
+@pytest.mark.parametrize(
+    ("faults", "expected"),
+    [
+        ([crash("n1", 100, 50)], "100 n1 crashes, down for 50ms"),
+        ([{"at": "100ms", "for": "50ms", "pause": "n1"}], "100 n1 pauses, for 50ms"),
+        ([crash("n1", 100), crash("n2", 200)], "100–200 n1 crashes; n2 crashes"),
+        ([crash("n1", 100, 10), crash("n1", 200, 10)], "100–200 n1 crashes twice"),
+        ([crash("n1", ms, 10) for ms in (100, 200, 400)], "100–400 n1 crashes 3 times"),
+        (
+            [crash(["n1", "n2"], 100, 10), crash("n3", 200, 10), crash("n1", 400, 10)],
+            "100–400 4 crashes",
+        ),
+        (
+            [{"at": f"{ms}ms", "for": "60ms", "partition": [["n1"]]} for ms in (100, 200)],
+            "100–200 partition: n1 | n2, n3, for 60ms; 1 more fault",
+        ),
+        (
+            [{"at": f"{ms}ms", "for": "60ms", "partition": [["n1"]]} for ms in (100, 200, 400)],
+            "100–400 3 partitions",
+        ),
+    ],
+)
+def test_faults_on_one_line_are_named_while_they_fit_and_else_counted(faults, expected):
+    assert lines(play(*CHATTER, faults=faults), max_lines=1) == [expected]
+
+
+def test_repairs_on_one_line_are_counted_if_they_read_alike():
+    faults = [{"at": "100ms", "for": "100ms", "partition": [[node]]} for node in ("n2", "n3")]
+    assert lines(play(*CHATTER, faults=faults), "repair") == ["200 2 faults end"]
+    assert lines(play(faults=[crash("n1", 100, 100), crash("n2", 150, 50)]), max_lines=3) == [
+        "100 n1 crashes",
+        "150 n2 crashes",
+        "200 n1 restarts; n2 restarts",
+    ]
+
+
+def texts_of_programs(faults, exits=(), clean_stops=(), delayed=(), startup_ms=0, commands=()):
+    """Return the timeline of a run whose crashes stand for the exits and stops of programs."""
+    record = record_run(play(faults=faults))
+    record.programs.exits.update(exits)
+    record.programs.clean_stops.update(clean_stops)
+    record.programs.delayed_starts.update(delayed)
+    record.untraced.startup_us = startup_ms * 1000
+    record.untraced.commands.update(commands)
+    return [entry.text for entry in stored_timeline(record, None).entries]
+
+
+def test_exit_belongs_to_the_next_crash_of_its_node_only():
+    faults = [{"at": "60ms", "for": "10ms", "pause": "n1"}, crash("n1", 100, 10), crash("n1", 200)]
+    assert texts_of_programs(faults, exits={(50_000, "n1"): 3})[2:] == [
+        "n1 exits with status 3",
+        "n1 restarts",
+        "n1 crashes",
+    ]
+    assert texts_of_programs(faults[1:], exits={(200_000, "n1"): 0}) == [
+        "n1 crashes",
+        "n1 restarts",
+        "n1 exits with status 0",
+    ]
+
+
+@pytest.mark.parametrize(
+    ("fault", "clean", "expected"),
+    [
+        (crash("n1", 100), ["n1"], "n1 stops cleanly"),
+        (crash(["n1", "n2"], 100), ["n1", "n2"], "n1, n2 stop cleanly"),
+        (crash(["n1", "n2"], 100), ["n1"], "n1, n2 crash"),
+        ({"at": "100ms", "pause": "n1"}, ["n1"], "n1 pauses"),
+    ],
+)
+def test_nodes_stop_cleanly_only_if_each_of_them_does(fault, clean, expected):
+    assert texts_of_programs([fault], clean_stops={(100_000, node) for node in clean}) == [expected]
+
+
+def test_stops_and_commands_of_start_up_are_not_listed():
+    faults = [crash("n1", 99), crash("n2", 100), crash("n3", 200)]
+    commands = {"a1": (99_000, "init"), "a2": (100_000, "add")}
+    assert texts_of_programs(
+        faults, delayed={(200_000, "n3")}, startup_ms=100, commands=commands
+    ) == ["n2 crashes", "a2 runs `add`"]
+
+
+def repeated(times, **fault):
+    return {"at": "100ms", "every": "100ms", "repeat": times, **fault}
+
+
+@pytest.mark.parametrize(
+    ("fault", "expected"),
+    [
+        (repeated(2, crash="n1"), "100–200 n1 crashes twice"),
+        (repeated(3, crash="n1"), "100–300 n1 crashes for 60ms, every 100ms (3 times)"),
+        (repeated(3, pause="n1"), "100–300 n1 pauses for 60ms, every 100ms (3 times)"),
+        (repeated(3, restart="n1"), "100–300 n1 crashes for 60ms, every 100ms (3 times)"),
+        (
+            repeated(3, partition=[["n1"]]),
+            "100–300 partition: n1 | n2, n3 for 60ms, every 100ms (3 times)",
+        ),
+    ],
+)
+def test_fault_that_repeats_three_times_is_folded_if_there_is_no_room(fault, expected):
+    assert lines(play(*CHATTER, faults=[fault | {"for": "60ms"}]), max_lines=1) == [expected]
+
+
+def test_repetitions_keep_their_lines_while_there_is_room():
+    run = play(faults=[repeated(3, crash="n1") | {"for": "60ms"}])
+    assert len(lines(run, max_lines=6)) == 6
+    assert len(lines(run, max_lines=5)) == 1
+
+
+def test_repetitions_without_an_end_have_no_length():
+    (line,) = lines(play(faults=[repeated(3, clock_step="n1", by="1ms")]), max_lines=1)
+    assert line == "100–300 the clock of n1 jumps 1ms ahead, every 100ms (3 times)"
+
+
+def test_repetitions_that_hit_different_nodes_are_counted():
+    elections = [at(90 + 100 * turn, f"n{turn + 1}", role="leader") for turn in range(3)]
+    run = play(*elections, protocol=Server, faults=[repeated(3, crash="leader")])
+    assert lines(run, "fault", max_lines=4) == ["100–300 3 crashes of n1–n3, every 100ms"]
+
+
+def test_folding_leaves_the_other_faults_of_the_same_times():
+    faults = [repeated(3, crash="n1") | {"for": "60ms"}, crash("n2", 200)]
+    faults += [{"at": "300ms", "for": "100ms", "partition": [["n3"]]}]
+    assert lines(play(at(365, "n1", Send("n3", Ping())), faults=faults), max_lines=4) == [
+        "100–300 n1 crashes for 60ms, every 100ms (3 times)",
+        "200 n2 crashes",
+        "300 partition: n3 | n1, n2",
+        "400 the partition heals",
+    ]
+
+
+def test_faults_of_one_time_are_no_repetitions():
+    faults = [{"at": "100ms", "clock_step": "n1", "by": "1ms"}] * 3
+    assert "every" not in lines(play(faults=faults), max_lines=1)[0]
+
+
+LOSS = {"at": "100ms", "link": {"from": "n1", "to": "n2"}, "loss": "100%"}
+
+
+def losses(*steps, faults=(LOSS,), is_bundled=True):
+    record = record_run(play(*steps, faults=list(faults)))
+    record.is_bundled = is_bundled
+    return [entry.text for entry in stored_timeline(record, None).entries if entry.kind == "loss"]
+
+
+@pytest.mark.parametrize(("drops", "named"), [(1, 1), (3, 3), (4, 0)])
+def test_fault_that_drops_up_to_three_messages_names_them(drops, named):
+    steps = [at(200 + turn, "n1", Send("n2", Ping())) for turn in range(drops)]
+    assert losses(*steps) == ["Ping from n1 to n2 is lost"] * named
+
+
+def test_lost_message_is_not_named_for_a_partition_a_crash_or_a_users_protocol():
+    ping = at(200, "n1", Send("n2", Ping()), Send("n3", Ping()))
+    assert losses(ping, faults=[{"at": "100ms", "partition": [["n2"]]}]) == []
+    assert losses(ping, faults=[LOSS, crash("n3", 100)]) == ["Ping from n1 to n2 is lost"]
+    assert losses(ping, is_bundled=False) == []
+
+
+@pytest.mark.parametrize(
+    ("other", "note"), [(Send("n3", Ping()), ", but it reaches n3"), (Send("n3", Pong()), "")]
+)
+def test_lost_message_names_the_nodes_that_its_copies_reached(other, note):
+    assert losses(at(200, "n1", Send("n2", Ping()), other)) == [f"Ping from n1 to n2 is lost{note}"]
+
+
+@pytest.mark.parametrize(("fault_ms", "count"), [(199, 1), (200, 0)])
+def test_loss_is_left_to_the_line_of_a_message_fault_of_the_same_time(fault_ms, count):
+    ping = at(200, "n1", Send("n2", Ping()))
+    drop = {"at": f"{fault_ms}ms", "message": {"from": "n1", "to": "n2"}, "does": "drop"}
+    assert len(losses(ping, faults=[drop])) == count
+    assert len(losses(ping, faults=[LOSS | {"at": f"{fault_ms}ms"}])) == 1
+
+
+def test_message_is_not_said_to_reach_a_node_for_which_it_is_lost():
+    drop = {"at": "100ms", "message": {"from": "n1", "to": "n2"}, "does": "drop"}
+    twice = at(200, "n1", Send("n2", Ping()), Send("n2", Ping()))
+    assert losses(twice, faults=[drop]) == ["Ping from n1 to n2 is lost"]

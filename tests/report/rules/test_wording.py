@@ -1,0 +1,213 @@
+"""The limits that shorten values, ranges, timelines and a page's narration."""
+
+import pytest
+
+from splitbrain.report.run_timeline import narration, summarize
+from splitbrain.report.run_timeline.facts import (
+    Fact,
+    first_fitting,
+    format_lengths,
+    format_range,
+    joined,
+)
+from splitbrain.report.run_timeline.model import Entry, Timeline
+from splitbrain.report.run_timeline.record import record_run
+from splitbrain.report.run_timeline.values import (
+    as_data,
+    distinct_names,
+    format_data,
+    format_result,
+    revive,
+    shorten,
+)
+from tests.report.rules.scripts import (
+    BecameLeader,
+    Began,
+    Configuration,
+    Suspect,
+    Trust,
+    at,
+    lines,
+    page,
+    play,
+)
+
+pytestmark = pytest.mark.moderate
+
+
+def test_wording_fits_up_to_eighty_characters():
+    assert first_fitting("a" * 80, "short") == "a" * 80
+    assert first_fitting("a" * 81, "short") == "short"
+
+
+@pytest.mark.parametrize(
+    ("lengths_us", "expected"),
+    [
+        ([0, 5000], "0s to 5ms"),
+        ([100_000, 100_001], "100ms"),
+        ([95_000, 100_000], "95ms to 100ms"),
+        ([95_100, 100_000], "about 100ms"),
+    ],
+)
+def test_lengths_within_five_percent_are_one_approximate_length(lengths_us, expected):
+    assert format_range(lengths_us) == expected
+
+
+def test_open_period_lasts_until_the_run_is_cut_short_if_it_is():
+    period = Fact(0, "doubt", joined, is_cut_short=True)
+    assert format_lengths([period]) == " until the run is cut short"
+
+
+@pytest.mark.parametrize(("last_us", "time"), [(9_999_999, "1.250"), (10_000_000, "1.2")])
+def test_times_lose_their_milliseconds_from_ten_seconds_on(last_us, time):
+    entries = (Entry(1_250_000, 1_250_000, "fault", "a"), Entry(last_us, last_us, "lag", "b"))
+    assert next(Timeline(entries).lines()).strip() == f"{time}s ! a"
+
+
+def test_long_entry_wraps_to_three_indented_rows_and_keeps_hyphenated_words_whole():
+    rows = list(Timeline((Entry(0, 0, "lag", "left-right " * 99),)).lines())
+    assert [row.index("left") for row in rows] == [11, 13, 13]
+    assert rows[0].endswith("right") and rows[-1].endswith("right …")
+
+
+def test_value_is_shortened_beyond_sixty_characters():
+    assert shorten("a" * 58 + " b") == "a" * 58 + " b"
+    assert shorten("a" * 58 + " bc") == "a" * 58 + " …"
+    assert shorten("a" * 58 + " b c") == "a" * 58 + " b …"
+    assert shorten("a" * 50 + " left-" + "b" * 20) == "a" * 50 + " …"
+
+
+@pytest.mark.parametrize(
+    ("data", "expected"),
+    [
+        ("a,b", "a,b"),
+        (["a,b", "c"], "“a,b”, c"),
+        ([[["a"]]], "a"),
+        ([[[["a"]]]], "…"),
+        ({"k": 1}, "…"),
+        ({"$": "Put", "key": None, "value": 0, "tags": [], "extra": None}, "Put(None, 0)"),
+        ({"$": "Noop", "key": None}, "Noop"),
+        ({"$": "Put", "keys": [["a"]]}, "Put(a)"),
+    ],
+)
+def test_brief_value_has_three_levels_and_no_unset_fields_at_its_end(data, expected):
+    assert format_data(data) == expected
+
+
+@pytest.mark.parametrize(
+    ("data", "expected"),
+    [
+        ([[[[1]]], [[[[1]]]]], "[[[1]]], [[[…]]]"),
+        ({"a": {"b": {"c": 1, "d": {"e": 1}}}}, "{a: {b: {c: 1, d: …}}}"),
+        ({"$": "A", "b": {"$": "B", "c": [1, [2]]}}, "A(B([1, …]))"),
+        ({"$": "Empty"}, "Empty"),
+        (["a,b", " ", "c"], "“a,b”, “ ”, c"),
+        ("a,b", "a,b"),
+        ([], "[]"),
+        ({}, "{}"),
+    ],
+)
+def test_result_keeps_its_brackets_for_three_levels(data, expected):
+    assert format_result(revive(data)) == expected
+
+
+def test_values_that_read_alike_are_numbered():
+    assert distinct_names([1, "1", (1,), "1 (2)"]) == ["1", "1 (2)", "1 (3)", "1 (2) (2)"]
+    assert distinct_names([revive({"k": 1}), Configuration(("n1",))]) == [
+        '{"k": 1}',
+        "Configuration(n1)",
+    ]
+
+
+def test_revived_value_compares_by_its_data_and_takes_the_names_of_its_contract():
+    data = {"$": "Doubt", "whom": "n2", "detector": "d"}
+    fields = {"peer": "whom", "detector": "detector", "level": None}
+    revived = revive(data, {"Doubt": {"kind": "Suspect", "fields": fields}})
+    assert (revived.peer, revived.detector, as_data(revived)) == ("n2", "d", data)
+    assert not hasattr(revived, "level")
+    assert revived == revive(data)
+    assert revived not in (data, revive(data | {"whom": "n3"}))
+
+
+def test_minor_start_of_a_transaction_is_dropped_before_other_lines_are_merged():
+    elections = [at(10, "n1", BecameLeader(1)), at(20, "n2", BecameLeader(2))]
+    run = play(*elections, at(30, "n1", Began("T", ("n2",))))
+    assert len(lines(run, max_lines=3)) == 3
+    assert lines(run, max_lines=2) == ["10 n1 leads term 1", "20 n2 leads term 2"]
+
+
+def test_repairs_are_folded_before_other_minor_facts_are_dropped():
+    steps = [at(150, "n1", Suspect("n2")), at(300, "n1", Trust("n2"))]
+    run = play(*steps, faults=[{"at": "100ms", "for": "100ms", "crash": "n2"}])
+    assert lines(run, max_lines=3) == [
+        "100 n2 crashes, down for 100ms",
+        "150 n1 suspects n2, who is down",
+        "300 n1 trusts n2 again",
+    ]
+
+
+def layout(facts, max_lines):
+    return [[fact.at_us for fact in line] for line in summarize(facts, max_lines)]
+
+
+def test_only_as_many_topics_are_merged_as_necessary_and_the_longest_first():
+    short = [Fact(at_us, "leader", joined, key=at_us) for at_us in (1, 2)]
+    long = [Fact(at_us, "spread", str, key=at_us) for at_us in (3, 4, 5)]
+    assert layout(short + long, 5) == [[1], [2], [3], [4], [5]]
+    assert layout(short + long, 4) == [[1], [2], [3, 4, 5]]
+    assert layout(short + long, 3) == [[1], [2], [3, 4, 5]]
+    assert layout(short + long, 2) == [[1, 2], [3, 4, 5]]
+    assert layout(short + long, 1) == [[1, 2]]
+
+
+@pytest.mark.parametrize(
+    ("max_lines", "expected"),
+    [
+        (5, [[10], [20], [30], [40], [50]]),
+        (4, [[10, 20], [30, 40], [50]]),
+        (2, [[10, 20, 30], [40, 50]]),
+    ],
+)
+def test_too_many_faults_share_lines_in_equal_numbers(max_lines, expected):
+    faults = [Fact(at_us, "fault", joined, key=at_us) for at_us in (10, 20, 30, 40, 50)]
+    assert layout(faults, max_lines) == expected
+
+
+def test_shortest_neighbouring_periods_are_joined_first():
+    facts = []
+    for at_us in (100, 500, 520, 540):
+        facts += [Fact(at_us, "fault", joined, key=at_us), Fact(at_us + 1, "leader", str)]
+    assert layout(facts, 7) == [[100], [101], [500], [501], [520, 540], [521, 541]]
+
+
+def mistakes(count):
+    """Return a run in which n1 suspects n2 for 1 ms, every 2 ms."""
+    steps = [at(2 * turn + 1, "n1", Suspect("n2")) for turn in range(count)]
+    return play(*steps, *(at(2 * turn + 2, "n1", Trust("n2")) for turn in range(count)))
+
+
+@pytest.mark.parametrize(("count", "starts_us"), [(20, [1000]), (21, [1000, 41_000])])
+def test_line_of_a_page_is_continued_after_twenty_facts(count, starts_us):
+    told = narration.narrate(record_run(mistakes(count)))
+    assert [line["from_us"] for line in told] == starts_us
+
+
+def test_lines_of_a_page_grow_if_their_continuations_would_exceed_the_limit(monkeypatch):
+    monkeypatch.setattr(narration, "MAX_LINES", 2)
+    told = narration.narrate(record_run(mistakes(44)))
+    assert [line["from_us"] for line in told] == [1000, 47_000]
+
+
+@pytest.mark.parametrize(("limit", "times_ms"), [(8, range(1, 9)), (7, [1, 2, 3, 5, 6, 8])])
+def test_page_with_too_many_wordings_keeps_an_even_three_quarters(monkeypatch, limit, times_ms):
+    monkeypatch.setattr(narration, "MAX_WORDINGS", limit)
+    assert [int(wording.split()[0]) for wording in page(mistakes(4))] == list(times_ms)
+
+
+def test_page_keeps_a_period_that_still_lasts_apart_from_those_that_ended():
+    assert page(mistakes(2)) == [
+        "1 n1 wrongly suspects n2",
+        "2 n1 wrongly suspects n2 for 1ms",
+        "3 n1 wrongly suspects n2 for 1ms; n1 wrongly suspects n2",
+        "4 n1 wrongly suspects n2 for 1ms (2 times)",
+    ]
