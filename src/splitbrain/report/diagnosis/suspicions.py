@@ -1,4 +1,18 @@
-"""Explains a false suspicion: the gap between heartbeats, the timeout, and what caused the gap."""
+"""Explains a false suspicion: the gap between heartbeats, the timeout, and what caused the gap.
+
+Suppose that each heartbeat of n2 makes n1 set a timer of 100 ms. The last one arrives at 0.1 s, n2
+pauses at 0.12 s, and at 0.2 s the timer makes n1 suspect n2. We go back from that step to the one
+that set the timer, which gives the timeout and the start of the gap. We then look at what n2 has
+sent to n1 since, and if there is nothing, for a crash, a pause or a slowdown::
+
+    n1 had heard nothing from n2 for 100ms, and its timeout was 100ms; n2 sent it nothing more
+    before the suspicion, and n2 was paused from 0.120s
+
+If messages of third nodes renew the timer too, the gap is *relayed*, and runs from the last of any
+of them. A monitor that polls has no such timer, so we give no timeout, and measure from the peer's
+last message. We give no cause at all where silence proves nothing: if nodes exchange probes and
+replies, if the timer ran fast, or if news of the peer may have come by another way.
+"""
 
 from __future__ import annotations
 

@@ -1,7 +1,22 @@
 """The periods in which no request succeeded: at all, of one type, or at one client.
 
-An outage of the whole service is a window of the metric ``operations``, with the same length. A
-*partial* outage is a series of failures during which later requests of others succeeded.
+Suppose that 100 ms without a success count as an outage. The client c2 sends a request at 0.2 s,
+which fails at 0.4 s, while c1 is served every 40 ms. At 0.6 s both send a request, the server n1
+crashes 10 ms later, and the answers come at 0.9 s. The timeline says::
+
+    0.200s   no request at c2 succeeds for 200ms
+    0.610s ! n1 crashes
+    0.610s   no request succeeds for 300ms
+
+The first line is a *partial* outage: one client, or one type of request, fails while others are
+served. We say so only if two requests *overtook* the failures, by beginning later and succeeding
+sooner. Without that, c2 may just have waited its turn. A type must also have a *lasting* outage: it
+fails three times and never succeeds again. Types are examined before clients, and each outage
+*claims* its failures, so that no later line reports them again.
+
+The last line is an outage of the whole service. It is a window of the metric ``operations``, and
+has the same length. That window begins at 0.6 s, before its cause, so we list an outage after any
+fault in its first tenth.
 """
 
 from __future__ import annotations

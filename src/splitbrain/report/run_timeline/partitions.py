@@ -1,4 +1,19 @@
-"""Finds the suspicions of live nodes that a partition accounts for."""
+"""Finds the suspicions of live nodes that a partition accounts for.
+
+Suppose that a partition cuts off n2 at 0.1 s, and n1 suspects n2 at 0.2 s. If the partition has
+dropped a heartbeat of n2 since n1 last heard from it, the timeline says::
+
+    0.200s   n1 suspects n2 across the partition
+
+If it has dropped none, n1 would have suspected n2 anyway, and the line is::
+
+    0.200s   n1 wrongly suspects n2 until the end
+
+Where nodes answer each other's messages, a dropped request of n1 counts too. All this assumes that
+each node forms its suspicions itself. If any suspicion of the run follows a message from a third
+node, as in gossip, the messages between two nodes prove nothing. We then only ask whether a
+partition separates them at that time.
+"""
 
 from __future__ import annotations
 
