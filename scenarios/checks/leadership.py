@@ -33,7 +33,7 @@ from splitbrain.sim.check.invariants import ClusterState, EventuallyAlways
 from splitbrain.sim.check.result import Obligation, Ok, Result, Unknown, Violated
 from splitbrain.sim.check.step_watchers import add_after_step_callback
 from splitbrain.sim.check.stream import NODE_EVENTS, STOPS
-from splitbrain.sim.cluster.roles import LoggedRoles, role_of
+from splitbrain.sim.cluster.roles import LeaderLine, LoggedRoles, role_of
 from splitbrain.sim.units import format_duration
 
 if TYPE_CHECKING:
@@ -122,6 +122,8 @@ def check_eventual_leader(run: RunResult, parameters: Mapping[str, Any]) -> Resu
         return evidence.undecided(ONE_LEADER, _why_none_can_lead(monitor.present), needs)
     result = monitor.result(due_us)
     if why := _doubt_about_logged_roles(run, monitor, due_us):
+        if rivals := _find_rival_lines(run, due_us):
+            return _violate_by_rival_lines(evidence, *rivals, due_us)
         return evidence.undecided(ONE_LEADER, why)
     if isinstance(result, Violated) and (why := _unfamiliar_roles(run, monitor.string_roles)):
         return evidence.undecided(ONE_LEADER, why, _LEADER_ROLE)
@@ -286,6 +288,34 @@ def _doubt_about_logged_roles(run: RunResult, monitor: _LeaderMonitor, due_us: i
             "line with which a leader steps down"
         )
     return ""
+
+
+def _find_rival_lines(run: RunResult, due_us: int) -> tuple[LeaderLine, LeaderLine] | None:
+    """Return the first two lines after the deadline in which different nodes claim to lead.
+
+    They violate the check even if ``roles`` misses a step-down between them, because the leader
+    must not change after the deadline either.
+    """
+    latest = None
+    for line in run.cluster.get_or_create_shared_state(LoggedRoles).leader_lines:
+        if line.at_us < due_us or line.node in run.cluster.byzantine:
+            continue
+        if latest is not None and latest.node != line.node:
+            return latest, line
+        latest = line
+    return None
+
+
+def _violate_by_rival_lines(
+    evidence: Evidence, first: LeaderLine, second: LeaderLine, due_us: int
+) -> Result:
+    what = (
+        f"{first.node} and {second.node} both printed that they lead after the deadline of "
+        f"{format_duration(due_us)}"
+    )
+    nodes = first.node, second.node
+    events = first.event, second.event
+    return evidence.violate(ONE_LEADER, what, nodes, second.at_us, events, fields=("role",))
 
 
 def _leaders(state: ClusterState) -> list[str]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from enum import Enum
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from splitbrain.protocols.values import NodeId
 
@@ -19,6 +19,14 @@ def role_of(process: object) -> str | None:
     return name.lower() if isinstance(name, str) else None
 
 
+class LeaderLine(NamedTuple):
+    """A line of output in which a node claims to lead, and the trace event of its step."""
+
+    at_us: int
+    node: NodeId
+    event: int
+
+
 class LoggedRoles:
     """The nodes whose role is inferred from their output.
 
@@ -26,12 +34,14 @@ class LoggedRoles:
         nodes: These nodes, ordered by their last line that matched a pattern.
         unmatched: The patterns that no line has matched, by role.
         matched: The other roles.
+        leader_lines: Every line that matched the pattern for ``leader``, in order.
     """
 
     def __init__(self, cluster: Cluster) -> None:
         self.nodes: dict[NodeId, None] = {}
         self.unmatched: dict[str, str] = {}
         self.matched: set[str] = set()
+        self.leader_lines: list[LeaderLine] = []
 
     def record_match(self, node: NodeId, role: str) -> None:
         """Note that a node has printed that it has a role."""

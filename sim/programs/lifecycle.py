@@ -43,7 +43,7 @@ class CannotRun(RunError):
 
 
 class StartupFailed(CannotRun):
-    """A server exited before it was ever ready, probably because of its configuration."""
+    """A command exited before it was ever ready, or for want of a file that lies beside it."""
 
 
 class RestartRun(CannotRun):
@@ -56,7 +56,7 @@ POLLING_STDIN = "polling stdin with neither `watch` nor `runtime: python`"
 """A feature that ``runtime: auto`` prefers to trace, although it also works in process."""
 TRACING_ADVICE = ". On Linux, the program can also run as a command with `runtime: ptrace`"
 WATCH_NEEDS_PROCESS = (
-    "`watch` cannot read a traced command. To run the program unchanged on Linux, remove `watch` "
+    "`watch` cannot read a traced command. To trace the program on Linux, remove `watch` "
     "and its checks, and check what clients see (docs/test-your-raft.md#what-watch-cannot-run)"
 )
 

@@ -142,6 +142,8 @@ class UntracedDetails:
         repeated_clients: The times at which each one-shot client began again after a fault.
         dropped_log_read: Describes the first read of a file that lacks the records which a program
             logged to it, or is "". A failure of such a run may be the simulator's doing.
+        missed_files: Describes the files that a traced command did not find although they lie
+            beside it, or is "".
     """
 
     def __init__(self, _cluster: object = None) -> None:
@@ -153,6 +155,7 @@ class UntracedDetails:
         self.dead_threads, self.failed_clients = Deaths(), Deaths()
         self.repeated_clients: dict[str, list[int]] = {}
         self.dropped_log_read = ""
+        self.missed_files = ""
 
     def describe_repeated_clients(self) -> list[str]:
         """Say which one-shot clients a fault has made run more than once."""

@@ -27,8 +27,9 @@ from splitbrain._runtime.text import truncate
 from splitbrain.protocols.api import SECOND
 from splitbrain.sim import reasons
 from splitbrain.sim.cluster.node import Node
-from splitbrain.sim.cluster.roles import LoggedRoles
+from splitbrain.sim.cluster.roles import LeaderLine, LoggedRoles
 from splitbrain.sim.programs.command.keys import Launch
+from splitbrain.sim.programs.command.missed_files import MissedFiles
 from splitbrain.sim.programs.command.patterns import match_role
 from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.host.machine import Machine
@@ -79,6 +80,8 @@ class Supervisor:
         self.network_error = ""
         self._tried_port: int | None = None  # the port of the incarnation's latest connect
         self.describe_failed_opens: Callable[[], str] = str
+        self._missed_files = MissedFiles()
+        self._n_boots = 0
         self._output: deque[str] = deque(maxlen=_LAST_LINES)
         self._errors: deque[str] = deque(maxlen=_ERROR_LINES)  # error lines before `_output`
         self._panic: list[str] = []  # the first lines of the last crash report
@@ -137,6 +140,7 @@ class Supervisor:
             details = self._node.cluster.get_or_create_shared_state(UntracedDetails)
             details.repeated_clients.setdefault(self._node.id, []).append(self._node.cluster.now)
         self._was_interrupted = False
+        self._n_boots += 1
         self._booted_us, self.has_sent, self.is_idle = self._node.cluster.now, False, False
         self._is_stopping, self.network_error, self._tried_port = False, "", None
         self._output.clear()
@@ -149,6 +153,15 @@ class Supervisor:
             roles.nodes.setdefault(node.id)
             if role not in roles.matched:
                 roles.unmatched.setdefault(role, pattern)
+
+    def follow_missed_files(self, missed_files: MissedFiles) -> None:
+        """Take the record of the files that a traced incarnation misses, if it is the first.
+
+        A file that only a later incarnation misses was probably lost in the crash. One of the same
+        name in ``directory`` is then left over from a run in a terminal.
+        """
+        if self._n_boots == 1:
+            self._missed_files = missed_files
 
     def _record_unready(self) -> None:
         """Note since when a command with ``ready`` has not been ready.
@@ -172,6 +185,9 @@ class Supervisor:
         if takes_role_from_log and (role := match_role(keys.role_patterns, line)):
             keys.role = role
             self._roles.record_match(node.id, role)
+            if role == "leader":
+                claim = LeaderLine(node.cluster.now, node.id, node.step_cause)
+                self._roles.leader_lines.append(claim)
         is_awaited = node.id in self._startup.unready and self._ready_port is None
         if is_awaited and re.search(keys.ready_pattern, line):
             self._record_ready()
@@ -288,10 +304,16 @@ class Supervisor:
         return self._is_failure(status) and keys.restart == "never" and keys.unhandled == "fail"
 
     def exit_error(self, status: int, exit_call: TracebackType | None = None) -> RunError:
-        """Return the error for an unexpected exit: `StartupFailed` if it has never been ready."""
+        """Return the error for an unexpected exit: `StartupFailed` if the scenario may be why.
+
+        That is so if the command has never been ready, or has missed a file that lies beside it.
+        """
         what, kind = f"the command exited with status {status}", RunError
         cause_type: type[Exception] = NonZeroExit
-        if self.has_never_been_ready:
+        lacks_file = self._has_failed_for_missed_file()
+        if lacks_file:
+            kind = StartupFailed
+        elif self.has_never_been_ready:
             what += " before it was ready; check its arguments, its configuration and `ready`"
             kind = StartupFailed
         elif status == 0:
@@ -299,13 +321,24 @@ class Supervisor:
         cause = cause_type(what + self._last_output()).with_traceback(exit_call)
         place = error_location(cause) if exit_call else ""
         error = self._node.build_run_error(kind, what, None, place)
-        opens = self._describe_failed_calls() if kind is StartupFailed else ""
+        opens = self._describe_missed_files()
+        if kind is StartupFailed and not lacks_file:
+            opens = self._describe_failed_calls()
         error.args = (f"{error}{self._last_output()}{opens}",)
         error.__cause__, error.output = cause, self._last_lines()
+        if lacks_file:
+            return error
         error.add_note("If that is intended, set `restart: on-failure` or `unhandled: log`.")
         if self.network_error:
             error.add_note(f"{ONE_SHOT_ADVICE}.")
         return error
+
+    def _has_failed_for_missed_file(self) -> bool:
+        """Guess whether a missed file explains an exit. It does not if the program worked on."""
+        if self._n_boots > 1 or not self._missed_files or self._booted_us is None:
+            return False
+        has_worked = self.has_sent or self._node.cluster.now - self._booted_us >= _MIN_UPTIME_US
+        return self._missed_files.has_recent or not has_worked
 
     def _describe_unready(self) -> str:
         if self._last_exit:
@@ -327,7 +360,11 @@ class Supervisor:
 
     def _describe_failed_calls(self) -> str:
         refused = self._node.cluster.get_or_create_shared_state(Refusals).describe()
-        return (refused and f"\n  {refused}.") + self.describe_failed_opens()
+        opens = self.describe_failed_opens() + self._describe_missed_files()
+        return (refused and f"\n  {refused}.") + opens
+
+    def _describe_missed_files(self) -> str:
+        return f"\n  It {self._missed_files.describe()}." if self._missed_files else ""
 
     def _last_lines(self) -> tuple[str, ...]:
         lines = tuple(self._output)
@@ -346,6 +383,9 @@ class Supervisor:
 
     def _report_failed_start(self) -> None:
         self.record_kill()
+        details = self._node.cluster.get_or_create_shared_state(UntracedDetails)
+        if self._missed_files and not details.missed_files:
+            details.missed_files = f"{self._node.id} {self._missed_files.describe()}"
         if self._start_delay_us and self._first_boot_us >= self._node.cluster.now:
             delay = format_duration(self._start_delay_us)
             self._failed_start = f"never started: its `start_delay` is {delay}"

@@ -55,6 +55,7 @@ class Incarnation:
                 self._executable, hostname, hosts, seed, self._on_line, host.process.preemption
             )
         self._supervisor.describe_failed_opens = self._container.failed_opens.describe
+        self._supervisor.follow_missed_files(self._container.missed_files)
         try:
             host.loop.call_soon(self._call_outside_host, self._start)
             await host.loop.create_future()  # never completes; callbacks drive the program
@@ -118,6 +119,7 @@ class Incarnation:
         host, container = self._host, self._container
         now_us = host.clock.now_us
         unix_us = EPOCH_US + host.machine.node.local_time()
+        container.missed_files.begin_step()
         wake_ns = container.run_until_idle(now_us * 1000, (unix_us - now_us) * 1000)
         if container.exit_status is not None:
             self._supervisor.exit(host, container.exit_status)

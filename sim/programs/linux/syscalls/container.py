@@ -18,6 +18,7 @@ from pathlib import Path
 
 from splitbrain._runtime.slow_run_notice import slow_run_notice
 from splitbrain._runtime.watchdog import progress
+from splitbrain.sim.programs.command.missed_files import MissedFiles
 from splitbrain.sim.programs.host.net.stack import Net
 from splitbrain.sim.programs.linux.disk.file_mirror import Mirror
 from splitbrain.sim.programs.linux.disk.file_storage import Storage
@@ -92,6 +93,7 @@ class Container:
         self.mounted = namespaces.hidden_entries(_paths_in(executable))
         self.exit_status: int | None = None
         self.failed_opens = FailedOpens()
+        self.missed_files = MissedFiles()
         self._cleanup = ExitStack()
         self._handlers: dict[int, Handler] = defaultdict(lambda: self._refuse_call)
         self.descriptors = Descriptors()
@@ -168,6 +170,14 @@ class Container:
         proc = ProcTree(
             ProcFiles(self.tracer, self.descriptors, status.number_of), status.number_of
         )
+        lookups = Lookups(
+            file_calls,
+            status,
+            proc,
+            self.failed_opens,
+            self.missed_files,
+            self.executable.directory,
+        )
         self.streams.write_file = file_calls.write_at_position
         mirror.storage.space.find_open_files = lambda: mirror.find_open_files(self.tracer.processes)
         self._handlers |= table.COMMAND.handlers(
@@ -177,7 +187,7 @@ class Container:
             file_calls=file_calls,
             file_status=status,
             go_runtime=self._go,
-            lookups=Lookups(file_calls, status, proc, self.failed_opens),
+            lookups=lookups,
             processes=processes,
             signals=self.signals,
             sockets=sockets,

@@ -6,6 +6,8 @@ import errno
 import os
 import re
 
+from splitbrain.sim.programs.command.keys import DATA
+from splitbrain.sim.programs.command.missed_files import MissedFiles
 from splitbrain.sim.programs.host.disk.storage import escape_surrogates
 from splitbrain.sim.programs.linux.disk.file_paths import AT_FDCWD, absolute_path
 from splitbrain.sim.programs.linux.syscalls.file_calls import FileCalls
@@ -15,6 +17,7 @@ from splitbrain.sim.programs.linux.tracer import abi
 from splitbrain.sim.programs.linux.tracer.bindings import signed
 from splitbrain.sim.programs.linux.tracer.call_names import NUMBERS
 from splitbrain.sim.programs.linux.tracer.core_calls import Result, SystemCalls, Thread
+from splitbrain.sim.programs.linux.tracer.executable import PROJECT
 
 _WRITING = abi.O_WRONLY | abi.O_RDWR | abi.O_CREAT | abi.O_TRUNC | abi.O_DIRECT
 _MAX_REMEMBERED, _MAX_LISTED = 200, 8
@@ -56,8 +59,16 @@ class Lookups:
     """Handles the calls of one container that look up a path."""
 
     def __init__(
-        self, file_calls: FileCalls, status: FileStatus, proc: ProcTree, failed_opens: FailedOpens
+        self,
+        file_calls: FileCalls,
+        status: FileStatus,
+        proc: ProcTree,
+        failed_opens: FailedOpens,
+        missed_files: MissedFiles,
+        directory: str,
     ) -> None:
+        self._missed_files = missed_files
+        self._directory = directory
         self._file_calls, self._status = file_calls, status
         self._proc, self._failed_opens = proc, failed_opens
 
@@ -73,6 +84,8 @@ class Lookups:
             result = process.tracer.execute(thread, NUMBERS["openat"], at, address, flags, mode)
         if path:
             self._failed_opens.record(path, result)
+        if flags & abi.O_CREAT and (name := _name_within(DATA, path)):
+            self._missed_files.discard(name)
         return result
 
     def access(self, process: SystemCalls, thread: Thread, path: int, *_: int) -> None:
@@ -113,4 +126,25 @@ class Lookups:
         except (OSError, OverflowError):  # the kernel will report it
             return ""
         self._proc.update(thread, path := self._proc.inner_path(path))
+        self._note_if_missed(thread, path)
         return path
+
+    def _note_if_missed(self, thread: Thread, path: str) -> None:
+        """Note a look-up of any kind, because a program may give up without opening the file."""
+        if name := _name_within(PROJECT, path):
+            self._missed_files.discard(name)  # the program also looks beside itself
+        name = _name_within(DATA, path)
+        if not name or _OPTIONAL.search(path):
+            return
+        if not os.path.isfile(os.path.join(self._directory, name)):
+            return
+        if os.path.lexists(f"/proc/{thread.id}/root{DATA}/{name}"):
+            self._missed_files.discard(name)
+        else:
+            self._missed_files.add(name)
+
+
+def _name_within(folder: str, path: str) -> str:
+    """Return an absolute path relative to a folder, or "" if it lies elsewhere."""
+    normal = os.path.normpath(path)
+    return normal.removeprefix(f"{folder}/") if normal.startswith(f"{folder}/") else ""

@@ -247,6 +247,32 @@ def test_eventual_leader_needs_conclusive_lines(project, roles, duration, verdic
     assert ("`roles`" in run.verdict.why) == (verdict == "unknown")
 
 
+@pytest.mark.parametrize("roles", [ROLES["roles"], {"leader": "became leader"}])
+@pytest.mark.parametrize(
+    ("n1_claims", "n2_claims", "verdict"),
+    [(6, 6, "violated"), (2, 6, "unknown"), (2, 2, "unknown")],
+)
+def test_two_nodes_violate_eventual_leader_if_both_claim_to_lead_after_the_deadline(
+    project, roles, n1_claims, n2_claims, verdict
+):
+    # A node claims every 0.4 s from its boot on, so its fourth claim is the first after 1 s.
+    script = f"""
+import sys, time
+print("became follower")
+for _ in range({n1_claims} if sys.argv[1] == "n1" else {n2_claims}):
+    print("became leader")
+    time.sleep(0.4)
+time.sleep(99)
+"""
+    project.write({"server.py": script})
+    checks = [{"eventual-leader": {"bound": "1s"}}]
+    run = project.run("python server.py {name}", {"roles": roles}, nodes=2, checks=checks)
+    assert run.verdict == verdict
+    if verdict == "violated":
+        assert 1200 * MS <= run.verdict.counterexample.time_us < 1250 * MS
+        assert sorted(run.verdict.counterexample.nodes) == ["n1", "n2"]
+
+
 @pytest.mark.slow
 def test_eventual_leader_is_violated_if_nobody_succeeds_a_crashed_leader(project):
     checks, faults = [{"eventual-leader": {"bound": "1s"}}], [{"at": "2.5s", "crash": ["n1", "n2"]}]

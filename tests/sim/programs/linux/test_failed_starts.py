@@ -91,3 +91,61 @@ def test_refused_run_is_stored_with_its_logs_and_without_a_verdict(traced, tmp_p
         result = json.loads((folder / "result.json").read_text())
         assert result["verdict"] == "unknown"
         assert "SIGSTOP" in result["why"]
+
+
+ADVICE = "`files: {cluster.conf: {from: cluster.conf}}`"
+
+
+@pytest.mark.parametrize(
+    "script",
+    [
+        "cat cluster.conf || exit 1",
+        "test -f cluster.conf || exit 1",
+        "cat ./cluster.conf; sleep 0.1; test -f cluster.conf || exit 1",
+        "sleep 2; read line <cluster.conf || exit 1",
+    ],
+)
+def test_program_that_misses_a_file_beside_it_is_not_blamed(traced, script):
+    traced.write({"cluster.conf": '{"first": "n1"}\n'})
+    with pytest.raises(CannotRun, match=r"did not find cluster\.conf, which exists in") as raised:
+        traced.shell(f"{script}; sleep 9")
+    assert ADVICE in str(raised.value) and not hasattr(raised.value, "__notes__")
+    files = {"cluster.conf": {"from": "cluster.conf"}}
+    assert traced.shell(f"{script}; sleep 9", {"files": files}).cluster.nodes["n1"].up
+
+
+@pytest.mark.parametrize(
+    ("script", "names_file"),
+    [
+        ("cat other.conf; exit 1", False),
+        ("cat cluster.conf || cat /project/cluster.conf; exit 1", False),
+        ("cat cluster.conf || echo >cluster.conf; exit 1", False),
+        ("cat cluster.conf; sleep 2; exit 1", True),
+    ],
+)
+def test_program_that_fails_for_another_reason_is_still_blamed(traced, script, names_file):
+    traced.write({"cluster.conf": "n1"})
+    with pytest.raises(sb.RunError, match="exited with status 1") as raised:
+        traced.shell(script)
+    assert not isinstance(raised.value, CannotRun)
+    assert (ADVICE in str(raised.value)) == names_file
+
+
+def test_file_that_is_missed_only_after_a_crash_is_the_program_s_loss(traced):
+    traced.write({"state": "left over from a terminal"})
+    script = "if test -f booted; then cat state || exit 1; fi; echo >booted; sleep 9"
+    faults = [{"at": "1s", "for": "100ms", "crash": "n1"}]
+    with pytest.raises(sb.RunError, match="exited with status 1") as raised:
+        traced.shell(script, {"crash": "kill"}, faults=faults)
+    assert not isinstance(raised.value, CannotRun)
+
+
+def test_missed_file_is_named_if_the_program_keeps_restarting_or_violates_a_check(traced):
+    traced.write({"cluster.conf": "n1"})
+    run = traced.shell("cat cluster.conf", {"restart": "on-failure"})
+    assert run.verdict == "unknown" and ADVICE in run.verdict.why
+    script = "test -f cluster.conf || echo I lead; while sleep 0.5; do echo I lead; done"
+    checks = [{"eventual-leader": {"bound": "1s"}}]
+    run = traced.shell(script, {"roles": {"leader": "I lead"}}, nodes=2, checks=checks)
+    assert run.verdict == "violated"
+    assert [note for note in run.notes if ADVICE in note]
