@@ -9,5 +9,5 @@ parameters:
 faults:
   - {at: 1s, for: 3s, partition: {isolate: leader}}
   - {at: 1s, after: {observes: BecameLeader, delay: 1s}, crash: trigger}
-checks: [one-leader-per-term, raft-logs]
-duration: 6s
+checks: [one-leader-per-term, {raft-logs: {bound: 5s}}, {eventual-leader: {bound: 5s}}]
+duration: 12s

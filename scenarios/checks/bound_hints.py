@@ -23,6 +23,7 @@ _ORIGINS = {
     "delivered-to-all": "the rumor's start or the end of the last fault, whichever is later",
     "reliable-broadcast": "the broadcast or the end of the last fault, whichever is later",
     "all-reduce": "a rank's entry into each collective",
+    "raft-logs": "a follower's last advance or the end of the last fault, whichever is later",
     "atomic-commit": "the transaction's start or the end of the last fault, whichever is later",
 }
 

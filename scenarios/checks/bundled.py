@@ -62,6 +62,7 @@ from splitbrain.sim.check import (
     snapshots,
     watched_logs,
 )
+from splitbrain.sim.check.catch_up import CATCH_UP
 from splitbrain.sim.check.consistency_models import MODELS, weaker_models
 from splitbrain.sim.check.liveness import PROGRESS
 from splitbrain.sim.check.result import Obligation
@@ -312,11 +313,12 @@ BUNDLED_CHECKS: dict[str, Check] = {
         Check(
             watched_logs.NAME,
             "the logs that `watch` reads satisfy Raft's Log Matching, Leader Completeness and "
-            "State Machine Safety, and keep their committed entries",
-            {},
+            "State Machine Safety, and keep their committed entries; if a time bound is set, a "
+            "follower that is behind advances within it",
+            {"bound_us": 0},
             check_watched_logs,
             lambda cluster, p: cluster.get_or_create_shared_state(watched_logs.LogRecord),
-            obligations=watched_logs.OBLIGATIONS,
+            obligations=(*watched_logs.OBLIGATIONS, CATCH_UP),
         ),
         Check(
             "atomic-commit",

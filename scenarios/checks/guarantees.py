@@ -49,6 +49,7 @@ _OTHER_RULES = {
     "AC2": "decisions are final",
     "AC4": "commit if all vote yes and nothing fails",
     "committed-entries-stay": "committed entries stay",
+    "followers-catch-up": "followers catch up",
     "terms are monotone": "terms never decrease",
     "commit is monotone": "commit indexes never decrease",
 }

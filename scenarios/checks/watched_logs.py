@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime.text import pluralize
 from splitbrain.protocols.api import SECOND
+from splitbrain.scenarios.checks.catch_up import with_catch_up
 from splitbrain.scenarios.checks.command_inputs import command_needs
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Result, Violated
@@ -39,12 +40,16 @@ def check_watched_logs(run: RunResult, parameters: Mapping[str, Any]) -> Result:
     if record.commit_doubt:
         readings = [reading._replace(commit_index=0) for reading in readings]
     doubt = record.why_stopped or record.commit_doubt or _why_unread(record)
+    doubt = doubt or _why_misplaced(readings)
     result = check_logs(
         readings,
         has_commit="commit" in watched and not record.commit_doubt,
-        doubt=doubt or _why_misplaced(readings),
+        doubt=doubt,
         why_unshared=_why_unshared(run, record),
     )
+    # A conflict between logs comes first, because it may be the reason why a follower is stuck.
+    if not (isinstance(result, Violated) or doubt):
+        result = with_catch_up(run, readings, result, parameters.get("bound_us", 0))
     if isinstance(result, Violated) and (why := _why_separate(run, readings, result)):
         return Evidence().undecided(MATCHING, why)
     return result

@@ -75,6 +75,10 @@ class Reading(NamedTuple):
             even if it is empty. Otherwise the start of an empty log is a guess.
         intact_in_term: A term that the node was seen to reach after its previous reading, while it
             still had all the entries of that reading, or 0.
+        is_placed: False for an empty log that may follow a snapshot. Nothing then shows which
+            entries the node has, so ``leads`` is false too.
+        has_leader_role: Whether the node is a leader, even if its log is not placed.
+        unread_from_us: If the node could not be read after its latest steps, when they began.
     """
 
     at_us: int
@@ -87,6 +91,19 @@ class Reading(NamedTuple):
     is_after_boot: bool = False
     shows_snapshot: bool = False
     intact_in_term: int = 0
+    is_placed: bool = True
+    has_leader_role: bool = False
+    unread_from_us: int | None = None
+
+    @property
+    def earliest_us(self) -> int:
+        """The earliest time at which the node can have reached this state."""
+        return self.at_us if self.unread_from_us is None else self.unread_from_us
+
+    @property
+    def n_committed(self) -> int:
+        """The commit index, limited to the log, because a follower may adopt it too early."""
+        return min(self.commit_index, self.log.last_index) if self.is_placed else self.commit_index
 
     @property
     def shows_start(self) -> bool:

@@ -191,7 +191,7 @@ class RaftLog(Feed):
     def update(self, state: _State, checkpoint: Checkpoint) -> None:
         """Take a reading if the log, the commit index, the term or the leadership has changed."""
         host, process, numbering = self._host, self._host.process, self._numbering
-        self._record.unread.pop(host.node.id, None)
+        unread_from_us, _ = self._record.unread.pop(host.node.id, (None, None))
         self._next_audit += _AUDITED_ENTRIES
         if self._next_audit >= self._settled:
             self._next_audit = 0
@@ -210,6 +210,7 @@ class RaftLog(Feed):
                     term=process.term,
                     is_after_boot=False,
                     intact_in_term=0,
+                    unread_from_us=unread_from_us,
                 )
                 self._add(in_new_term)
             return
@@ -240,6 +241,9 @@ class RaftLog(Feed):
             is_after_boot=self._before is None,
             shows_snapshot=self._shows_snapshot(state, log),
             intact_in_term=self._intact_in_term,
+            is_placed=is_placed,
+            has_leader_role=leads,
+            unread_from_us=unread_from_us,
         )
         self._check_interpretation(reading)
         self._add(reading)

@@ -56,6 +56,7 @@ ROW_FIELDS = (
         "deaths",
         "ignored",
         "compacted",
+        "stuck_follower",
         "is_fault_free",
         "evaluated",
         "nemesis",

@@ -22,7 +22,7 @@ OPTIONS = {
     "SNAPSHOTS": "",
     "RUNTIME": "threads",  # or asyncio
     "STORES": "yes",
-    "BUG": "",  # vote, match, commit or truncate
+    "BUG": "",  # vote, match, commit, truncate or deaf
 }
 option = {name: os.environ.get(name, default) for name, default in OPTIONS.items()}
 SHIFT = int(option["FIRST"]) - 1
@@ -175,7 +175,7 @@ class Server:
         self.send(sender, "accepted", previous + len(entries))
 
     def on_refused(self, sender, index):
-        if self.role == "leader":
+        if self.role == "leader" and option["BUG"] != "deaf":
             self.sent[sender] = index
 
     def on_accepted(self, sender, index):

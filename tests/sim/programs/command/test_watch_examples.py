@@ -137,6 +137,14 @@ def test_repaired_example_holds_after_the_last_leader_overwrites_the_first_one_s
 
 
 @pytest.mark.slow
+def test_guide_s_recipe_finds_a_leader_that_ignores_refusals(tmp_path):
+    scenario = repaired_raft_log(tmp_path)
+    script = tmp_path / "raft_log.py"
+    script.write_text(script.read_text().replace("self.next_index[sender] = next_index", "pass"))
+    assert run_scenario(scenario, 1, trace=False).verdict.rule == "followers-catch-up"
+
+
+@pytest.mark.slow
 def test_launcher_of_the_guide_starts_the_example(project):
     guide = (ROOT / "docs/test-your-raft.md").read_text()
     (launcher,) = re.findall(r"```py\n(.*?)```", guide, re.DOTALL)

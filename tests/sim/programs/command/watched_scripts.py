@@ -42,8 +42,8 @@ ROOT = Path(__file__).parents[4]
 EXAMPLES = ROOT / "examples" / "scripts"
 
 
-def repaired_raft_log(folder):
+def repaired_raft_log(folder, **changes):
     """Return the guide's scenario for logs, with the consistency check that its script lacks."""
     script = (EXAMPLES / "raft_log.py").read_text()
     (folder / "raft_log.py").write_text(script.replace(":  # or self", " or self"))
-    return scenario_of(EXAMPLES / "raft_log.yaml", {"parameters.directory": str(folder)})
+    return scenario_of(EXAMPLES / "raft_log.yaml", {"parameters.directory": str(folder), **changes})

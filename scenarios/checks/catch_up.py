@@ -1,0 +1,154 @@
+"""The rule of ``raft-logs`` that followers catch up, and the notes if a run leaves that open."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import partial
+from typing import TYPE_CHECKING
+
+from splitbrain._runtime.text import pluralize
+from splitbrain.protocols.api import SECOND
+from splitbrain.scenarios.checks.deadline_advice import describe_unending_faults, round_up
+from splitbrain.scenarios.checks.deadlines import stable_from
+from splitbrain.scenarios.runs.unchecked_logs import UNCHECKED_STALL, UNDECIDED_CATCH_UP
+from splitbrain.sim.check.catch_up import CATCH_UP, CatchUp, Stall, measure_catch_up
+from splitbrain.sim.check.commit_progress import CommitProgress
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.node_stops import collect_stops
+from splitbrain.sim.check.result import Ok, Result
+from splitbrain.sim.check.watched_logs import NAME, Reading
+from splitbrain.sim.units import format_duration
+
+if TYPE_CHECKING:
+    from splitbrain.scenarios.runs.result import RunResult
+
+_MIN_NOTED_US = 1 * SECOND  # commits may usually spread at once, and yet a retry waits for a timer
+
+
+def with_catch_up(
+    run: RunResult, readings: Sequence[Reading], safety: Result, bound_us: int
+) -> Result:
+    """Add the rule `CATCH_UP` to the result of the other rules, which is no violation."""
+    evidence = Evidence()
+    for rule, instances in safety.evaluated:
+        evidence.count(rule, instances)
+    if "commit" not in run.scenario.kinds.watched:
+        if not (bound_us and isinstance(safety, Ok)):
+            return safety
+        needs = "the key `commit` of `watch`"
+        return evidence.undecided(CATCH_UP, f"the `bound` of {NAME} needs {needs}", needs)
+
+    measured = _measure(run, readings)
+    overdue = [stall for stall in measured.stalls if 0 < bound_us < stall.duration_us]
+    if overdue:
+        return _violate(evidence, min(overdue, key=lambda stall: stall.from_us), bound_us)
+    if not isinstance(safety, Ok):
+        return safety
+
+    facts = dict(safety.facts())
+    stuck = _find_stuck_follower(readings, measured)
+    if not bound_us:
+        if stuck:
+            example = "{raft-logs: {bound: 3s}}"
+            advice = f"To require that followers catch up, give the check a deadline: {example}"
+            facts[UNCHECKED_STALL] = f"{_describe_final_stall(stuck)}. {advice}"
+        return evidence.verdict(safety.why, facts)
+
+    evidence.count(CATCH_UP, sum(followed_us > bound_us for followed_us in measured.followed_us))
+    if stuck:
+        advice = _advise_duration(run, stuck.from_us + bound_us)
+        why = f"{_describe_final_stall(stuck)}. That is still within the bound of {NAME}{advice}"
+        facts[UNDECIDED_CATCH_UP] = why
+    elif not evidence[CATCH_UP]:
+        why = _why_untested(run, bound_us)
+        facts[UNDECIDED_CATCH_UP] = f"{NAME} could not test whether followers catch up: {why}"
+    return evidence.verdict(safety.why, facts)
+
+
+def _measure(run: RunResult, readings: Sequence[Reading]) -> CatchUp:
+    read_until_us = {reading.node: run.end_us for reading in readings}
+    for node, (since_us, _) in run.attached[NAME].unread.items():
+        read_until_us[node] = since_us
+    return measure_catch_up(
+        readings,
+        stable_us=stable_from(run),
+        read_until_us=read_until_us,
+        stops=collect_stops(run.cluster.lifecycle),
+        are_connected=partial(_are_connected, run),
+    )
+
+
+def _are_connected(run: RunResult, first: str, second: str) -> bool:
+    """Return whether the topology carries messages both ways.
+
+    Faults need no look: while one keeps nodes apart, the last fault is not over.
+    """
+    topology = run.cluster.network.topology
+    if first not in topology.nodes or second not in topology.nodes:
+        return True  # a node that joined later is linked to all others
+    for src, dst in ((first, second), (second, first)):
+        links = topology.links_on_route(src, dst)
+        if links is None or any(link.loss >= 1 for link in links):
+            return False
+        relays = (topology.path(src, dst) or ())[1:-1]
+        if not all(relay in run.cluster.nodes and run.cluster.nodes[relay].up for relay in relays):
+            return False
+    return True
+
+
+def _violate(evidence: Evidence, stall: Stall, bound_us: int) -> Result:
+    due_us = stall.from_us + bound_us
+    until = "the end" if stall.is_final else _format_time(stall.until_us)
+    what = (
+        f"{stall.follower.node} did not advance from {_format_time(stall.from_us)} to {until}, "
+        f"although the bound is {format_duration(bound_us)}: at {_format_time(due_us)} "
+        f"it had {_compare_with_leader(stall, due_us)}"
+    )
+    nodes = stall.follower.node, stall.leader.node
+    events = (stall.follower.event,)
+    return evidence.violate(CATCH_UP, what, nodes, due_us, events, fields=("commit_index",))
+
+
+def _compare_with_leader(stall: Stall, at_us: int) -> str:
+    own = pluralize(stall.follower.n_committed, "entry", "entries")
+    leaders = stall.leader_commits.index_at(at_us)
+    return f"{own} committed, against {leaders:,} at the leader {stall.leader.node}"
+
+
+def _find_stuck_follower(readings: Sequence[Reading], measured: CatchUp) -> Stall | None:
+    """Return the longest stall at the end of the run, if it is too long to be an ordinary delay."""
+    progress = CommitProgress()
+    for reading in readings:
+        progress.add(reading.at_us, reading.node, reading.n_committed)
+    limit_us = max(progress.long_lag_us(), _MIN_NOTED_US)
+    stuck = [stall for stall in measured.stalls if stall.is_final and stall.duration_us > limit_us]
+    return max(stuck, key=lambda stall: stall.duration_us, default=None)
+
+
+def _describe_final_stall(stall: Stall) -> str:
+    return (
+        f"{stall.follower.node} has not advanced since {_format_time(stall.from_us)}, and ends "
+        f"with {_compare_with_leader(stall, stall.until_us)}"
+    )
+
+
+def _why_untested(run: RunResult, bound_us: int) -> str:
+    if unending := describe_unending_faults(run):
+        return f"{unending}, so the bound never starts"
+    due_us = stable_from(run) + bound_us
+    if due_us >= run.end_us:
+        # Allow for an election after the last fault, which should take less than another bound.
+        advice = _advise_duration(run, due_us + bound_us)
+        return f"the run ends before the bound expires at {_format_time(due_us)}{advice}"
+    return "no leader had a committed entry and a live follower within reach for a whole bound"
+
+
+def _advise_duration(run: RunResult, due_us: int) -> str:
+    if run.scenario.from_auto_nemesis:  # it draws its own duration
+        return ""
+    duration_us = round_up(due_us - run.startup_us, digits=2)
+    return f"; run longer: set `duration: {format_duration(duration_us)}`"
+
+
+def _format_time(at_us: int) -> str:
+    return f"{at_us / SECOND:.3f}s"
