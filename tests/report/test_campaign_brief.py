@@ -167,3 +167,35 @@ def test_see_why_names_a_seed_that_decided_the_verdict(rows, deciding_seed):
     summary = dict(sb.campaign(SMALL, seeds=1).summary) | Tally([*rows, *passes]).to_json()
     assert f"--seed {deciding_seed} folder:" in text_of(summary)
     assert f"seed {deciding_seed}:" in summary["why"]
+
+
+def test_implicit_recovery_check_is_not_called_unevaluated():
+    summary = dict(sb.campaign(SMALL, seeds=1).summary)
+    summary["evaluated"] = {"mine": {"used": 5}, "recovers": {"service-resumes": 0}}
+    assert "never evaluated" not in text_of(summary)
+
+
+@pytest.mark.parametrize(
+    ("draw", "is_tried"),
+    [
+        (None, False),
+        ({"assumptions": [{"crashes": "stop"}]}, True),
+        ({"assumptions.crashes": ["stop"]}, True),
+    ],
+)
+def test_permanent_crash_is_not_called_untried_if_seeds_draw_it(draw, is_tried):
+    scenario = {
+        "protocol": "heartbeat",
+        "nodes": 3,
+        "nemesis": "auto",
+        "draw": draw,
+        "checks": [{"finally": {"that": f"{__name__}:has_nodes"}}],
+        "time_scale": "1s",
+        "duration": "5s",
+    }
+    text = text_of(sb.campaign(scenario, seeds=1, workers=1).summary)
+    assert ("not tried: a node that stays down" not in text) == is_tried
+
+
+def has_nodes(state):
+    return len(state.processes) > 0

@@ -22,6 +22,7 @@ from splitbrain.report.many_runs import note_lines, warning_lines
 from splitbrain.report.run_summary import VERDICT_LABELS, without_module
 from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import coloured
+from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.registry import CHECKS
 
@@ -176,6 +177,8 @@ def _gaps(summary: Summary) -> Iterator[str]:
     evaluated = summary.get("evaluated", {})
     yield from not_tried_lines(summary)
     idle_checks = [check for check, rules in evaluated.items() if rules and not any(rules.values())]
+    if recovers.NAME in idle_checks:  # unless it is listed, the seeds that pass it do not report it
+        idle_checks.remove(recovers.NAME)
     gaps = {
         "checks that were never evaluated": idle_checks,
         "faults that never took effect": coverage["faults_never_bit"],

@@ -40,9 +40,14 @@ _NAMES = ("min", "p5", "p50", "p95", "max")
 def summarise(campaign: Campaign, rows: Iterable[Row]) -> dict[str, Any]:
     """Build the campaign summary as plain data. ``rows`` must be sorted by seed."""
     totals, tally = _Totals(), Tally()
+    has_drawn_crash_stop = False
     for row in rows:
         totals.add(row)
         tally.add(row)
+        has_drawn_crash_stop |= _draws_crash_stop(row)
+    auto = campaign.auto_nemesis  # it describes the scenario before a seed draws its settings
+    if auto and has_drawn_crash_stop:
+        auto.pop("no_permanent_crash", None)
     done, counts = totals.seeds, tally.verdicts
     bad = counts["violated"] + counts["error"]
     deferred = {"deferred": totals.deferred} if totals.deferred else {}
@@ -52,7 +57,7 @@ def summarise(campaign: Campaign, rows: Iterable[Row]) -> dict[str, Any]:
         "scenario": campaign.scenario.name,
         "command": shlex.join(campaign.command),
         "campaign": campaign.digest,
-        **({"auto_nemesis": auto} if (auto := campaign.auto_nemesis) else {}),
+        **({"auto_nemesis": auto} if auto else {}),
         **_same_faults(campaign.scenario, totals),
         **({"predicates": code} if (code := predicate_digests(campaign.scenario)) else {}),
         "seeds": {"done": len(done), "which": ranges(done), **deferred},
@@ -70,6 +75,14 @@ def summarise(campaign: Campaign, rows: Iterable[Row]) -> dict[str, Any]:
             text = f"the coverage condition {name!r} was never reached, so no check covers it"
             summary["warnings"].append(summary_warning(text, done))
     return summary
+
+
+def _draws_crash_stop(row: Row) -> bool:
+    """Return whether a seed drew the assumption that crashed nodes stay down."""
+    drawn = row.get("drawn", {})
+    assumptions = drawn.get("assumptions")
+    crashes = assumptions.get("crashes") if isinstance(assumptions, dict) else None
+    return "stop" in (crashes, drawn.get("assumptions.crashes"))
 
 
 def summary_warning(message: str, seeds: Sequence[int]) -> dict[str, Any]:
