@@ -1,6 +1,6 @@
-"""Every command of docs/books.md has a form that some test runs and compares with the page.
+"""Each chapter of docs/books.md shows its point.
 
-test_docs.py runs the simulations, and tests/grpc_demo/examples the gRPC examples.
+test_guides.py runs the simulations, and tests/grpc_demo/examples the gRPC examples.
 """
 
 from __future__ import annotations
@@ -8,19 +8,32 @@ from __future__ import annotations
 import re
 
 import pytest
+from click.testing import CliRunner
 
-from tests.docs.books import GRPC_EXAMPLE, grpc_examples, shell_commands
+import splitbrain as sb
+from splitbrain.cli import main
+from tests.docs.books import grpc_examples
+from tests.docs.manual import PAGES, block_commands, commands
 
 pytestmark = pytest.mark.moderate
 
 
-SIMULATION = re.compile(r"splitbrain run [a-z0-9-]+( --set \S+)*( +# exit \d)?")
+def test_every_command_shows_output() -> None:
+    for command in block_commands("books"):
+        assert command.output.strip(), command.line
 
 
-def test_every_command_is_a_simulation_or_a_grpc_example_and_shows_output() -> None:
-    for command, output in shell_commands():
-        assert SIMULATION.fullmatch(command) or GRPC_EXAMPLE.fullmatch(command), command
-        assert output.strip(), command
+def test_every_simulation_names_its_picture() -> None:
+    for line, output in commands("books"):
+        assert re.search(r"^(plot|also): .*\.png$", output, re.MULTILINE), line
+
+
+def test_each_paxos_proposer_preempts_the_other(tmp_path) -> None:
+    (seed,) = re.findall(r"run paxos-duelling --seed (\d+)", PAGES["books"])
+    sb.run("paxos-duelling", seed=int(seed), out=tmp_path / "run")
+    trace = CliRunner().invoke(main, ["trace", str(tmp_path / "run"), "node=n3", "type=Accept"])
+    ignored = [line for line in trace.stdout.splitlines() if "send Accepted" not in line]
+    assert re.findall(r"from (n\d)", "\n".join(ignored)) == ["n1", "n5"]
 
 
 def test_every_grpc_subject_has_its_example() -> None:

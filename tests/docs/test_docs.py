@@ -2,6 +2,7 @@
 
 A code block marked ``file=NAME`` is saved before its page's examples run. A command must exit
 with 0, or as its ``# exit N`` comment says, and must print the lines shown below it.
+test_guides.py runs the README and the guides under *Start here*, in the order of their steps.
 """
 
 from __future__ import annotations
@@ -19,6 +20,7 @@ from docs.pictures import DOCS, INCLUDED, PICTURES, pages, picture_blocks
 from splitbrain.cli import main
 from splitbrain.scenarios.loader import library
 from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS
+from tests.docs.guides import GUIDES, ONLY_LONG
 from tests.docs.manual import (
     FENCE,
     PAGES,
@@ -45,7 +47,6 @@ TOO_LONG = re.compile(r"--num-seeds 10000|nodes=10,40,70,100")
 NOT_RUN = (
     "benchmarks",
     "classic-bugs",
-    "cluster",
     "cluster-reference",
     "reproduce",
     "servers",
@@ -110,24 +111,13 @@ def test_readme_counts_the_seeded_bugs() -> None:
     assert re.search(rf"\b{len(SEEDED_BUGS)}\s\[seeded bugs", PAGES["README"])
 
 
+OTHER_PAGES = [page for page in PAGES if page not in GUIDES]
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("page", "count"),
-    [("README", 1), ("tutorial", 3), pytest.param("testing", 9, marks=pytest.mark.long)],
+    "page", [page for page in (*OTHER_PAGES, *ONLY_LONG) if blocks(page, "python")]
 )
-def test_example_tests_pass(page: str, count: int, tmp_path: Path) -> None:
-    save_files(page, tmp_path)
-    (tmp_path / "conftest.py").write_text(
-        "from hypothesis import settings\n"
-        "settings.register_profile('few', max_examples=8, derandomize=True)\n"
-        "settings.load_profile('few')\n"
-    )
-    result = run_pytest(tmp_path)
-    assert result.returncode == 0 and f"{count} passed" in result.stdout, result.stdout
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("page", [page for page in PAGES if blocks(page, "python")])
 def test_python_examples_run(page: str, tmp_path: Path) -> None:
     save_files(page, tmp_path)
     for program in blocks(page, "python"):
@@ -149,7 +139,7 @@ def own_commands(page: str) -> list[tuple[str, str]]:
         (line, output)
         for line, output in commands(page)
         if not (page in NOT_RUN or PLACEHOLDER.search(line) or TOO_LONG.search(line))
-        and not (SERVES.search(line) or (page != "README" and library_run(line, output)))
+        and not (SERVES.search(line) or library_run(line, output))
     ]
 
 
@@ -159,7 +149,6 @@ COSTLY_PAGES = (
     "failure-detectors",
     "more-protocols",
     "programs",
-    "scenarios",
     "test-a-service",
 )
 """Pages whose commands take minutes in all, so that only ``make test-long`` runs them."""
@@ -170,7 +159,7 @@ COSTLY_PAGES = (
     "page",
     [
         pytest.param(page, marks=pytest.mark.long if page in COSTLY_PAGES else ())
-        for page in PAGES
+        for page in OTHER_PAGES
         if own_commands(page)
     ],
 )
@@ -182,7 +171,7 @@ def test_commands_exit_and_print_as_shown(page: str, tmp_path: Path) -> None:
 
 LIBRARY_RUNS = [
     pytest.param(line, name, id=f"{page}-{name}")
-    for page in PAGES
+    for page in OTHER_PAGES
     for line, output in commands(page)
     if (name := library_run(line, output))
 ]

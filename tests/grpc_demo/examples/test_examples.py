@@ -55,9 +55,9 @@ def example_case(name):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", [example_case(name) for name in SHOWN])
-def test_example_prints_the_expected_output(name: str) -> None:
+def test_example_prints_the_expected_output(name: str, tmp_path: Path) -> None:
     command = [sys.executable, "-m", f"splitbrain.grpc_demo.examples.{name}"]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=300, cwd=ROOT)
+    done = subprocess.run(command, capture_output=True, text=True, timeout=300, cwd=tmp_path)
     assert done.returncode == 0, done.stderr
     for part in SHOWN[name]:
         assert part in done.stdout, done.stdout

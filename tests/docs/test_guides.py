@@ -1,0 +1,56 @@
+"""The README and each guide under *Start here* work when a reader follows them."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.docs.guides import GUIDES, NEEDS_A_STUDENT, ONLY_LONG, follow, is_costly, steps_to_follow
+from tests.docs.manual import PAGES
+
+pytestmark = pytest.mark.slow
+
+
+@pytest.mark.parametrize("page", [page for page in GUIDES if page not in ONLY_LONG])
+def test_guide_works_without_its_costly_steps(page, tmp_path):
+    follow([step for step in steps_to_follow(page) if not is_costly(step)], tmp_path)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    "page",
+    [
+        pytest.param(page, marks=pytest.mark.realtime if "--on grpc" in PAGES[page] else ())
+        for page in GUIDES
+        if page in ONLY_LONG or any(map(is_costly, steps_to_follow(page)))
+    ],
+)
+def test_whole_guide_works(page, tmp_path):
+    follow(steps_to_follow(page), tmp_path)
+
+
+def test_every_exempt_command_is_still_printed():
+    for command in NEEDS_A_STUDENT:
+        assert f"$ {command}" in PAGES["classroom"]
+
+
+FAILING_TEST = "```python file=test_old.py\ndef test_old():\n    assert False\n```\n"
+SCENARIO = "```yaml file=late.yaml\nprotocol: gossip\nchecks: auto\n```\n"
+
+
+@pytest.mark.parametrize(
+    ("text", "complaint"),
+    [
+        (FAILING_TEST + "Now run `pytest --assert=plain`.", "1 failed"),
+        ("```console\n$ splitbrain validate late.yaml\n```\n" + SCENARIO, "late.yaml"),
+        ("```console\n$ splitbran list\n```\n", "not found"),
+        ("```console\n$ echo printed\nshown\n```\n", "printed"),
+        ("```console\n$ echo plot: absent.png\n```\n", "absent.png"),
+        ("```console\n$ splitbrain serve --unknown\n```\n", "ended without printing"),
+    ],
+    ids=["inline", "file-too-late", "program", "output", "picture", "server"],
+)
+def test_wrong_step_fails(text, complaint, tmp_path, monkeypatch):
+    monkeypatch.setitem(PAGES, "wrong", text)
+    monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")  # the plugins are slow to load
+    with pytest.raises(AssertionError, match=complaint):
+        follow(steps_to_follow("wrong"), tmp_path)
