@@ -249,7 +249,7 @@ def test_pages_that_the_code_names_exist() -> None:
     assert broken == []
 
 
-NAMED_RELEASE = re.compile(r'(?:[Rr]eleases?:? "?|[Ss]ince |[Bb]efore )0\.\d+(?!\d| ?(?:s|ms|%)\b)')
+NAMED_RELEASE = re.compile(r'(?i:releases?:? "?|since |before )0\.\d+(?!\d| ?(?:s|ms|%)\b)')
 
 
 def test_only_the_compatibility_page_names_releases() -> None:
