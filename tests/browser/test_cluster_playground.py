@@ -72,7 +72,7 @@ def test_a_leader_is_killed_and_its_successor_cut_off(browser, tmp_path):
     with serving_cluster(tmp_path, *OPTIONS) as served, opened(browser, served.yours) as presenter:
         (first,) = presenter.leaders()
         presenter.choose(first, "Write x=1")
-        presenter.awaits(".lines", r"Put\(x, 1\).* succeeds")
+        presenter.awaits(".lines", r"the write x=1 at n\d succeeds")
         pid = presenter.pid(first)
         assert pid == served.cluster.process_of(first)
         presenter.choose(first, "Kill")
@@ -94,7 +94,7 @@ def test_a_leader_is_killed_and_its_successor_cut_off(browser, tmp_path):
         presenter.page.locator(".state .old").first.wait_for()  # x=2 is overwritten
         (third,) = presenter.leaders()
         presenter.choose(third, "Read x")
-        presenter.awaits(".lines", r"Get\(x\).* 1\b")
+        presenter.awaits(".lines", r"the read of x at n\d succeeds.*: 1\b")
 
         presenter.press("Save")
         presenter.awaits(".advice", "Saved in")
