@@ -26,8 +26,9 @@ from splitbrain._runtime.gc_tuning import call_without_gc
 from splitbrain._runtime.limits import HANDLER_S, handler_s
 from splitbrain._runtime.slow_run_notice import slow_run_notice
 
-with suppress(ImportError):  # a Python that was built without it can still run what does not hang
-    import ctypes
+if sys.platform != "emscripten":  # a browser has no watchdog
+    with suppress(ImportError):  # a Python without ctypes can still run what does not hang
+        import ctypes
 
 F = TypeVar("F", bound=Callable[..., Any])
 T = TypeVar("T")
