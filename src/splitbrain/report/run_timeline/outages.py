@@ -1,8 +1,9 @@
 """The periods in which no request succeeded: at all, of one type, or at one client.
 
-Suppose that 100 ms without a success count as an outage. The client c2 sends a request at 0.2 s,
-which fails at 0.4 s, while c1 is served every 40 ms. At 0.6 s both send a request, the server n1
-crashes 10 ms later, and the answers come at 0.9 s. The timeline says::
+Suppose that 100 ms without a success count as an outage; the metric ``operations`` derives that
+threshold from the run's latencies. The client c2 sends a request at 0.2 s, which fails at 0.4 s,
+while c1 is served every 40 ms. At 0.6 s both send a request, the server n1 crashes 10 ms later, and
+the answers come at 0.9 s. The timeline says::
 
     0.200s   no request at c2 succeeds for 200ms
     0.610s ! n1 crashes
