@@ -35,6 +35,7 @@ from typing import Any, Final
 from splitbrain.protocols.api import (
     Context,
     NodeId,
+    ProtocolError,
     durable,
     observation,
     on,
@@ -297,6 +298,11 @@ class SessionClient:
         """Complete, retry or abandon the current call. Ignore responses to earlier calls."""
         if not self.ticket or (m.session, m.sequence) != (self.session, self.sequence):
             return
+        if not hasattr(m.outcome, "kind"):
+            raise ProtocolError(
+                f"{src} sent a Response whose outcome is {m.outcome!r}; "
+                "expected sb.ok(result) or sb.fail(reason)"
+            )
         if m.outcome.kind == "ok":
             self.leader, self.probed = m.leader or src, None
             self.complete_call(ctx, m.outcome)
