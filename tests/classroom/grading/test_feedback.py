@@ -1,10 +1,13 @@
 """The grader's feedback names the student's mistake, in the handout's words."""
 
+import dataclasses
 import inspect
+import re
 from threading import Event
 
 import pytest
 import yaml
+from msgspec.structs import replace
 
 from splitbrain.classroom.grading import checks
 from splitbrain.classroom.grading.assignment import load_assignment
@@ -75,6 +78,32 @@ def test_feedback_states_the_requirement_and_the_mistake(name, stage, patch, req
     explanation = grade(name, patched(name, *patch), stage).explanation
     assert requirement in explanation.property
     assert happened in explanation.happened
+
+
+def test_response_without_an_outcome_fails_the_stage_and_names_its_sender():
+    source = patched("raft", "sb.ok(result)", "result")
+    outcome = grade("raft", source, "replication", scenario=0)
+    assert outcome.status == "failed"
+    assert re.search(
+        r"n\d sent a Response whose outcome is None; expected sb.ok", outcome.explanation.happened
+    )
+
+
+def test_invariant_of_the_handout_is_stated_as_its_own_sentence():
+    stage, *patch = BUGS["raft"]["always-truncates"]
+    explanation = grade("raft", patched("raft", *patch), stage).explanation
+    assert explanation.property == checks.match_index_is_replicated.__doc__.rstrip(".")
+    assert "removed an entry that it had acknowledged" in explanation.happened
+
+
+def test_exceeded_event_limit_says_how_far_the_run_got():
+    assignment = load_assignment("gossip").select(["mesh"])
+    limits = replace(assignment.spec.limits, events=2_000)
+    assignment = dataclasses.replace(assignment, spec=replace(assignment.spec, limits=limits))
+    source = patched("gossip").replace(" * sb.MS", "")
+    outcome = run_submission(assignment, source.encode(), Event())["mesh"]
+    assert re.match(r"the run took more than 2,000 events in [\d.]+ms of simulated", outcome.reason)
+    assert "after=100 is 100 microseconds" in outcome.reason
 
 
 def test_fault_that_waits_for_a_missing_observation_does_not_ask_to_change_the_scenario():

@@ -503,7 +503,7 @@ def votes_go_to_candidates(state: ClusterState) -> bool | str:
 
 
 def match_index_is_replicated(state: ClusterState) -> bool | str:
-    """A leader's match_index names only entries that the peer holds."""
+    """On a leader, match_index[peer] is an index up to which the peer's log equals the leader's."""
     servers = state.items()
     for node, leader in servers:
         if role_of(leader) != "leader" or not isinstance(match := _get(leader, "match_index"), Map):
@@ -516,7 +516,11 @@ def match_index_is_replicated(state: ClusterState) -> bool | str:
                 continue
             # By log matching, equal terms at an index imply equal logs up to it.
             if _term_at(follower, index) != _term_at(leader, index):
-                return f"{node} has match_index {index} for {peer}, which does not hold that entry"
+                return (
+                    f"{node} has match_index {index} for {peer}, but their logs differ at that "
+                    f"index. Look for a step in which {peer} removed an entry that it had "
+                    f"acknowledged, or in which {node} counted one that {peer} had not stored"
+                )
     return True
 
 

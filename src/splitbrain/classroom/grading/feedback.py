@@ -13,6 +13,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from splitbrain.classroom.grading import checks
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.check_names import CheckName
@@ -95,7 +96,7 @@ _MISSED_DEADLINES: Mapping[tuple[str, str], str] = {
 }
 """What a node had failed to do at a deadline. The checks see observations, and not its state."""
 
-_OWN_CHECKS = "splitbrain.classroom.grading.checks"
+_OWN_CHECKS = checks.__name__
 DIAGNOSTIC_CHECKS: Mapping[str, tuple[Any, ...]] = {
     "failure-detector": ({"eventual-strong-accuracy": {"bound": "3s"}},),
     "gossip": (f"{_OWN_CHECKS}:publishers_learn",),
@@ -113,7 +114,12 @@ def in_handouts_words(
     explanation: Explanation, assignment: str, run: RunResult, violation: Violated
 ) -> Explanation:
     """Reword the explanation of a run's violation for the students of an assignment."""
-    check = CheckName.parse(explanation.check).id
+    name = CheckName.parse(explanation.check)
+    check = name.id
+    if check == "always" and name.subject == f"{_OWN_CHECKS}:{name.function}":
+        # The docstring is the handout's sentence, which needs no "holds after every step".
+        docstring = getattr(checks, name.function).__doc__
+        return replace(explanation, property=docstring.partition("\n")[0].rstrip("."))
     if run.error is None and check not in BUNDLED_CHECKS:
         # A function of the final state blames no step, not even one in the run's last instant.
         is_at_end = explanation.time_us >= run.end_us

@@ -33,6 +33,7 @@ from splitbrain.classroom.grading.spec_file import SpecFile
 from splitbrain.protocols.api import ProtocolError
 from splitbrain.protocols.machines import is_read_only
 from splitbrain.report.explanation import explain
+from splitbrain.report.number_format import duration
 from splitbrain.scenarios import releases
 from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
@@ -150,17 +151,12 @@ class _Runner:
     checks_recovery: bool
 
     def run(self, scenario: Scenario, seed: int, *, trace: bool = False) -> RunResult:
-        exceeded = _EventBudgetExceeded(
-            f"the run took more than {self.limits.events:,} events; look for messages that "
-            "trigger each other forever, and for very short timers"
-        )
-
         def limit_events(cluster: Cluster) -> None:
             engine, detect_livelock = cluster.engine, cluster.engine.look
 
             def poll() -> None:
                 if engine.events_processed > self.limits.events:
-                    raise exceeded
+                    raise self._exceeded(cluster)
                 detect_livelock()
 
             engine.look = poll
@@ -174,8 +170,18 @@ class _Runner:
             probing="copy" if self.checks_recovery else "never",
         )
         if run.error is None and run.cluster.engine.events_processed > self.limits.events:
-            run.error = exceeded  # since the last poll
+            run.error = self._exceeded(run.cluster)  # since the last poll
         return run
+
+    def _exceeded(self, cluster: Cluster) -> _EventBudgetExceeded:
+        elapsed = duration(cluster.engine.now)
+        return _EventBudgetExceeded(
+            f"the run took more than {self.limits.events:,} events in {elapsed} of simulated "
+            f"time, and nodes sent {cluster.network.sent:,} messages\n"
+            "Look for messages that trigger each other forever, and for very short timers: "
+            "after=100 is 100 microseconds, and after=100 * sb.MS is 100 milliseconds.\n"
+            "The replay has no such limit, so it may run for a long time."
+        )
 
 
 def _nondeterminism(run: RunResult, runner: _Runner) -> Outcome | None:
