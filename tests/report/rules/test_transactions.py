@@ -327,8 +327,12 @@ def test_later_decisions_that_contradict_the_first_are_conflicts():
         ([at(200, "n3", Voted("T", False))], []),
         ([N3_YES, at(201, "n3", Voted("T", False))], []),
         ([at(201, "n3", Voted("T", False), ABORT)], ["201 n3 aborts T, which n1 has committed"]),
+        (
+            [at(201, "n3", Voted("T", False)), at(300, "n3", COMMIT)],
+            ["201 n3 votes no on T, which n1 has committed"],
+        ),
     ],
-    ids=["late", "in time", "forgotten yes", "reports its abort"],
+    ids=["late", "in time", "forgotten yes", "reports its abort", "commits anyway"],
 )
 def test_no_vote_after_the_commit_is_a_conflict(steps, conflicts):
     found = outcomes(BEGIN, at(200, "n1", COMMIT), *steps)

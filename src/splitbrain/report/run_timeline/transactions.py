@@ -424,7 +424,9 @@ class Transactions:
             if voted_us <= commit.at_us or voter in committed.yes or voter in aborting:
                 continue
             name = self.names[committed.tx]
-            text = f"{voter} votes no and aborts {name}, which {commit.node} has committed"
+            # A no vote is a unilateral abort, unless the voter goes on to follow the decision.
+            does = "votes no and aborts" if committed.decided_us(voter) is None else "votes no on"
+            text = f"{voter} {does} {name}, which {commit.node} has committed"
             yield Fact(
                 voted_us, "transaction", _describe_conflicts, (voter,), text, key=committed.tx
             )
