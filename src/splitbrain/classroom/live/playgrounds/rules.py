@@ -25,17 +25,17 @@ class Rule(Start):
 
     Attributes:
         mistake: The seeded bug that lacks the rule.
-        situation: What the script does. It is shown while the class predicts the outcome.
         removed: What goes wrong without the rule. It is shown once the violation is.
         restored: What happens instead with the rule.
         watch: The node whose forbidden step leads to the violation, if another one errs first.
+        situation: What the script does. It is shown while the class predicts the outcome.
     """
 
     mistake: str
-    situation: str
     removed: str
     restored: str
     watch: str | None = None
+    situation: str = ""
 
 
 @cache

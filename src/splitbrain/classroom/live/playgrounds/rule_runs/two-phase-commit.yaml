@@ -13,7 +13,7 @@ rules:
   - label: Force the vote to disk
     mistake: vote-not-forced
     watch: n3
-    situation: n3 votes yes on T1, crashes and restarts. Then T2 reads what T1 wrote.
+    situation: n3 votes yes on T1, crashes and restarts. Then T2 reads two of T1's keys.
     removed: n3 votes yes, crashes and forgets its write. T1 commits, but T2 reads only part of it.
     restored: n3 restarts and finds its vote and its write on disk, so T2 reads all of T1.
     changes:
