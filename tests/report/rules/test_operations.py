@@ -162,6 +162,18 @@ WRITE = {"$": "Put", "key": "x", "value": 2}
         ({"$": "Delete", "key": "x"}, "ok", None, "Delete(x) at n1 succeeds"),
         (WRITE, "fail", "full", "the write x=2 at n1 fails after 2ms: full"),
         (WRITE, "info", "deposed", "the write x=2 at n1 is not confirmed: deposed"),
+        (
+            WRITE,
+            "info",
+            "not-leader",
+            "the write x=2 at n1 is not confirmed: n1 replies that it is not the leader",
+        ),
+        (
+            {"$": "Get", "key": "x"},
+            "fail",
+            "not-leader",
+            "the read of x at n1 fails: n1 replies that it is not the leader",
+        ),
         (WRITE, "info", None, "the write x=2 at n1 has an unknown outcome after 2ms"),
         (
             WRITE,
