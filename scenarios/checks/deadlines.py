@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from copy import copy
 from dataclasses import replace
 from typing import TYPE_CHECKING
@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 from splitbrain.scenarios.checks.rerun_scope import scope_of
 from splitbrain.sim.check.result import Result, Violated
 from splitbrain.sim.check.suspicion_timeline import Span
+from splitbrain.sim.cluster.late_timers import LateTimer
 from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.ending_loss import ending_loss_record
 from splitbrain.sim.faults.records import FaultRecord
@@ -18,6 +19,8 @@ if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
 
 NamedResults = list[tuple[str, Result]]
+
+_NEGLIGIBLE_SHARE = 0.05  # of a time bound
 
 
 def stable_from(run: RunResult) -> int:
@@ -43,7 +46,26 @@ def _over_or_end_us(run: RunResult, record: FaultRecord) -> int:
         return run.end_us
     if run.ignores_late_arrivals:
         return record.over_us
-    return record.over_us + record.timers_late_us
+    return record.over_us + _timer_lateness_us(run, record.usage.late_timers, record.over_us)
+
+
+def _timer_lateness_us(run: RunResult, timers: Sequence[LateTimer], drift_end_us: int) -> int:
+    """Return the longest time for which a drift kept a timer overdue after its end.
+
+    No system can rely on a timer to meet a bound that expires before the timer is due. Such a timer
+    does not count, or one for a periodic cleanup would excuse any miss.
+    """
+    if not timers:
+        return 0
+    latest_us = drift_end_us + max(_bounds_us(run), default=run.end_us)
+    relevant = (timer for timer in timers if timer.on_time_us <= latest_us)
+    return max((timer.lateness_us(run.end_us) for timer in relevant), default=0)
+
+
+def _bounds_us(run: RunResult) -> list[int]:
+    """Return the time bounds of the scenario's checks, but for ``recovers``, which has its own."""
+    specs = (spec for spec in run.scenario.checks if spec.id != "recovers")
+    return [bound_us for spec in specs if (bound_us := spec.parameters.get("bound_us"))]
 
 
 def _deadline_faults(run: RunResult) -> list[FaultRecord]:
@@ -52,12 +74,15 @@ def _deadline_faults(run: RunResult) -> list[FaultRecord]:
     ``recovers`` still waits for such a fault, and not for late timers, because its deadline decides
     how long a run is extended, and so which events a seed has.
     """
-    return [record for record in awaited_faults(run) if not _is_idle_reordering(record)]
+    return [record for record in awaited_faults(run) if not _is_idle_reordering(run, record)]
 
 
-def _is_idle_reordering(record: FaultRecord) -> bool:
-    reorders = isinstance(record.fault, f.Link) and record.fault.reorder > 0
-    return reorders and record.disturbed and not record.acted
+def _is_idle_reordering(run: RunResult, record: FaultRecord) -> bool:
+    fault = record.fault
+    if not (isinstance(fault, f.Link) and fault.reorder) or record.acted or not record.disturbed:
+        return False
+    # It still delays messages a little, which matters if the timeouts are a few milliseconds.
+    return all(fault.reorder_us <= _NEGLIGIBLE_SHARE * bound_us for bound_us in _bounds_us(run))
 
 
 def awaited_faults(run: RunResult) -> list[FaultRecord]:

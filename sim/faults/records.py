@@ -37,7 +37,6 @@ class FaultRecord:
         over_us: When its effects were over, so that liveness can be demanded again; None if never.
             This is later than its end if a message that it delayed was still on its way.
         left_down: The nodes that it crashed, and that nothing has restarted or is due to restart.
-        timers_late_us: The longest time for which a drift kept a timer overdue after its end.
     """
 
     usage: Usage
@@ -47,7 +46,6 @@ class FaultRecord:
     ended_us: int | None
     over_us: int | None
     left_down: tuple[NodeId, ...] = ()
-    timers_late_us: int = 0
 
     @property
     def index(self) -> int:
@@ -117,7 +115,6 @@ class _RunHistory:
         crashes = self._crashes_by_full_disk(usage, fault)
         if fault.stops == "crash" and ended_us is None:
             crashes = stops
-        lateness_us = (timer.lateness_us(self._end_us) for timer in usage.late_timers)
         return FaultRecord(
             usage,
             fault,
@@ -126,7 +123,6 @@ class _RunHistory:
             ended_us=ended_us,
             over_us=_over_us(usage, fault, ended_us, crashes),
             left_down=tuple(crash.node for crash in crashes if crash.until_us is None),
-            timers_late_us=max(lateness_us, default=0),
         )
 
     # -- whether it acted -----------------------------------------------------------------

@@ -208,6 +208,23 @@ def test_a_long_reordering_delays_a_fifo_link_and_moves_the_deadline():
     assert all(record.acted for record in result.fault_records)
 
 
+def test_reordering_a_fifo_link_excuses_a_detector_whose_timeout_is_shorter_than_the_delay():
+    parameters = {"interval": "2ms", "detectors": {"fixed": {"timeout": "6ms"}}}
+    checks = [{"eventual-strong-accuracy": {"bound": "50ms"}}]
+    scenario = {**SLOW_DETECTOR, "parameters": parameters, "checks": checks, "duration": "300ms"}
+    reordering = {**REORDERING, "at": "100ms", "for": "100ms"}
+    assert run(scenario, reordering, nodes=2, link={**FIFO_LINK, "latency": "100us"}).passed
+
+
+def test_a_late_timer_that_is_not_due_within_the_bound_does_not_hide_a_late_detection():
+    drift = {"at": "0s", "until": "4s", "clock_drift": "n1", "ppm": -500_000}
+    crash = {"at": "7s", "crash": "n3"}
+    parameters = {**SLOW_DETECTOR["parameters"], "sample_every": "10s"}
+    result = run(SLOW_DETECTOR, drift, crash, parameters=parameters, duration="30s")
+    assert stable_from(result) == 7 * sb.SECOND
+    assert result.verdict.verdict == "violated"
+
+
 @pytest.mark.parametrize(("timeout", "verdict"), [("2s", "ok"), ("9s", "violated")])
 def test_a_timeout_that_began_on_a_slow_clock_convicts_only_a_slow_detector(timeout, verdict):
     # n1 last hears from n3 during the drift, so its timeout takes twice as long.
