@@ -267,12 +267,17 @@ class Recovery:
         """Return the calls that count against the system, or all of them if none does."""
         return [call for call in calls if not self._is_early_success(call)] or calls
 
+    def _describe_outcomes(self, run: RunResult, calls: list[OperationRecord]) -> str:
+        if calls and all(map(self._is_early_success, calls)):
+            return f"{len(calls):,} × success of an earlier call"
+        return describe_calls(run, calls)
+
     def _violation(self, run: RunResult, failing: Sequence[type]) -> Result:
         calls = [call for kind in failing for call in self._late_calls(run, kind)]
         calls = self._without_early_successes(calls)
         longer = format_duration(5 * self.bound_us)
         why = (
-            f"{self._describe_absence(run, failing)}: {describe_calls(run, calls)}. "
+            f"{self._describe_absence(run, failing)}: {self._describe_outcomes(run, calls)}. "
             "Without the faults, such operations succeed. To allow more time, add "
             f"`recovers: {{bound: {longer}}}` to `checks`. If the refusal is correct, reply with "
             f"`ok`, or add {_SWITCH_OFF}"
@@ -299,7 +304,7 @@ class Recovery:
             subject = "newly invoked operation"
         calls = self._without_early_successes(calls)
         healed = format_duration(self.healed_us)
-        outcomes = describe_calls(run, calls)
+        outcomes = self._describe_outcomes(run, calls)
         watched_until_us = min(run.end_us, self.deadline_us)
         ends_us = (call.completed_us or run.end_us for call in calls)
         busy_until_us = min(watched_until_us, max(ends_us, default=watched_until_us))

@@ -326,3 +326,8 @@ def test_success_of_a_call_from_before_the_end_of_the_fault_is_not_denied():
     assert early.outcome.kind == "ok" and early.completed_us <= 3_250_000
     assert "no append invoked after the last fault ended at 3s succeeded" in result.verdict.why
     assert f": {len(unanswered)} × no answer." in result.verdict.why
+
+    # With this bound, that append still succeeds in time, and no other one is invoked.
+    shorter = sb.run({**raft, "checks": [{"recovers": {"bound": "200ms"}}]}, 1, trace=False)
+    assert early.completed_us <= 3_200_000
+    assert ": 1 × success of an earlier call." in shorter.verdict.why
