@@ -102,7 +102,8 @@ def check(
     * A test that reads other attributes of the run.
     * A test without checks, if the protocol has an ``assert`` or ``raise`` that could have failed.
     * A test whose overrides, such as ``traffic=None``, left one of its scenario's checks nothing to
-      examine, if another check held.
+      examine, if another check held. The overrides must still give a valid scenario:
+      ``fuzz-raft`` needs its traffic, because one of its faults names the clients.
     * For compatibility, a simple test such as one of ``scenarios("raft", checks=[...])``, if
       another check held or the protocol has an ``assert`` or ``raise``. A simple test passes its
       own dict to `check`, or gives `scenarios` a protocol. If it gives ``faults``, ``traffic`` or
