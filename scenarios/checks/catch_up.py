@@ -60,6 +60,8 @@ def with_catch_up(
         why = f"{_describe_final_stall(stuck)}. That is still within the bound of {NAME}{advice}"
         facts[UNDECIDED_CATCH_UP] = why
     elif not evidence[CATCH_UP]:
+        if why := _describe_leader_without_commits(run, readings, bound_us):
+            return evidence.lacks(CATCH_UP, why)
         why = _why_untested(run, bound_us)
         facts[UNDECIDED_CATCH_UP] = f"{NAME} could not test whether followers catch up: {why}"
     return evidence.verdict(safety.why, facts)
@@ -132,6 +134,37 @@ def _describe_final_stall(stall: Stall) -> str:
     )
 
 
+def _describe_leader_without_commits(
+    run: RunResult, readings: Sequence[Reading], bound_us: int
+) -> str:
+    """Describe a final leader that had an entry of its term for a bound, and committed nothing.
+
+    A leader that has restarted begins with the commit index 0. If it then repairs no follower's
+    log, nobody is ever behind it. That must not pass, but a leader without a majority does so too.
+    """
+    for last in {reading.node: reading for reading in readings}.values():
+        if last.n_committed or not (_has_own_entry(last) and run.cluster.nodes[last.node].up):
+            continue
+        first = next(
+            reading
+            for reading in readings
+            if (reading.node, reading.term) == (last.node, last.term) and _has_own_entry(reading)
+        )
+        if max(first.at_us, stable_from(run)) + bound_us < run.end_us:
+            return (
+                f"{last.node} has led with entries of its term since {_format_time(first.at_us)}, "
+                "but its commit index is still 0, so no follower could be behind it. If it "
+                "reaches a majority, check how it repairs a follower's log"
+            )
+    return ""
+
+
+def _has_own_entry(reading: Reading) -> bool:
+    """Return whether a node leads, and has an entry of its term, which it may commit (§5.4.2)."""
+    log = reading.log
+    return reading.leads and bool(log) and log[log.last_index].term == reading.term
+
+
 def _why_untested(run: RunResult, bound_us: int) -> str:
     if unending := describe_unending_faults(run):
         return f"{unending}, so the bound never starts"
@@ -140,7 +173,7 @@ def _why_untested(run: RunResult, bound_us: int) -> str:
         # Allow for an election after the last fault, which should take less than another bound.
         advice = _advise_duration(run, due_us + bound_us)
         return f"the run ends before the bound expires at {_format_time(due_us)}{advice}"
-    return "no leader had a committed entry and a live follower within reach for a whole bound"
+    return "no leader had a commit index above 0 and a live follower within reach for a whole bound"
 
 
 def _advise_duration(run: RunResult, due_us: int) -> str:

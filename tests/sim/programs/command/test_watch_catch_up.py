@@ -107,7 +107,7 @@ def test_follower_that_is_down_or_out_of_reach_is_left_out(project, fields):
     ("fields", "why"),
     [
         ({"duration": "900ms"}, "the run ends before the bound expires at 1.000s; run longer"),
-        ({"faults": [{"at": "500ms", "crash": "n1"}]}, "no leader had a committed entry and"),
+        ({"faults": [{"at": "500ms", "crash": "n1"}]}, "no leader had a commit index above 0 and"),
         ({"faults": [{"at": "500ms", "pause": "n3"}]}, "the pause at 500ms never ends"),
     ],
 )
@@ -116,6 +116,20 @@ def test_rule_is_untested_without_time_or_a_leader(project, fields, why):
     assert run.passed and instances(run) == 0
     (note,) = run.notes
     assert note.startswith(f"raft-logs could not test whether followers catch up: {why}")
+
+
+@pytest.mark.parametrize(("added", "verdict"), [([(2, "cmd9x")], "unknown"), ([], "ok")])
+def test_lasting_leader_that_commits_nothing_passes_only_without_an_entry_of_its_term(
+    project, added, verdict
+):
+    steps = (
+        f"log, commit = {ENTRIES}, 8 if me == 0 else 0",
+        "term, role = 2, 'leader' if me == 1 else 'follower'",
+        f"if me == 1: log += {added}",
+    )
+    run = scripted(project, *steps, checks=BOUNDED)
+    assert run.verdict == verdict
+    assert verdict == "ok" or "n2 has led with entries of its term" in run.verdict.why
 
 
 def test_follower_that_ends_stuck_within_the_bound_gets_a_duration_that_decides(project):
