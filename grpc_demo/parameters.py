@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from contextlib import suppress
+from difflib import get_close_matches
 from inspect import get_annotations
 from typing import Any, Literal, get_type_hints
 
@@ -44,8 +45,11 @@ def read_parameters(cls: type, written: Mapping[str, Any]) -> dict[str, Any]:
         spelled = field_name(key, {**known, **spec.aliases}) or key
         name = spec.aliases.get(spelled, spelled)
         if name not in known:
-            names = ", ".join(written_name(spec.documented_parameter_name(one)) for one in known)
-            raise ValueError(f"unknown parameter {key!r}; expected one of: {names}")
+            names = [written_name(spec.documented_parameter_name(one)) for one in known]
+            advice = f"expected one of: {', '.join(names)}"
+            if close := get_close_matches(key, names, n=1, cutoff=0.8):
+                advice = f"did you mean {close[0]!r}?"
+            raise ValueError(f"unknown parameter {key!r}; {advice}")
         if written_name(keys.setdefault(name, key)) != written_name(key):
             raise ValueError(f"{keys[name]} and {key} are two names of one parameter; give one")
         default = getattr(params["options"], name) if name in options else params.get(name)

@@ -44,6 +44,7 @@ def test_times_of_any_process_may_be_durations() -> None:
             {"speed": 3},
             "unknown parameter 'speed'; expected one of: me, members, voters, learners,",
         ),
+        ({"hartbeat": "30ms"}, "unknown parameter 'hartbeat'; did you mean 'heartbeat'?"),
         ({"machine": "tape"}, "machine: expected one of: kv, bank, lock, counter"),
         ({"heartbeat": 50}, "heartbeat: expected a duration such as 150ms or 2s, got 50"),
         (

@@ -177,9 +177,9 @@ def _open_or_create(
         )
     if parameters:
         raise CommandError(
-            f"{folder} already holds a cluster, and --set applies only to a new cluster; change "
-            f'"parameters" in {folder / "cluster.json"} and restart each node, or choose another '
-            "--dir"
+            f"the folder {folder} already holds a cluster, and --set applies only to a new "
+            f'cluster; change "parameters" in {folder / "cluster.json"} and restart each node, or '
+            "choose another --dir"
         )
     return cluster
 
