@@ -285,7 +285,8 @@ def _doubt_about_logged_roles(run: RunResult, monitor: _LeaderMonitor, due_us: i
     if monitor.surplus and isinstance(monitor.surplus.result(due_us), Violated):
         return (
             "several nodes last printed that they lead; either they do, or `roles` misses the "
-            "line with which a leader steps down"
+            "line with which a leader steps down. To tell which, read their output with "
+            "`splitbrain trace RUN --logs`"
         )
     return ""
 
