@@ -13,7 +13,8 @@ import splitbrain as sb
 from splitbrain.report import explanation as explaining
 from splitbrain.report.explanation import explain
 from splitbrain.report.explanation.facts import facts_in
-from splitbrain.report.explanation.model import MAX_STEPS, Explanation
+from splitbrain.report.explanation.model import MAX_STEPS, Explanation, Step
+from splitbrain.report.explanation.steps import without_repeated_drops
 from splitbrain.report.explanation.values import format_payload
 from splitbrain.report.failure_narrative import counterexample, narrate_failure, summarize_violation
 from splitbrain.sim.trace.read import read_trace
@@ -361,3 +362,22 @@ def test_message_keeps_its_numbers_and_flags_beside_a_long_list():
 def test_map_keeps_the_entry_with_most_of_the_subject():
     entries = {"x": "new " + "." * 30, "y": "old " + "." * 30}
     assert format_payload(entries, 30, {"x": 0.8, "new": 1.0, "old": 1.0}).startswith("{x: new")
+
+
+def test_broadcast_that_is_dropped_for_two_nodes_takes_one_step():
+    def drop(event, sent_us, nodes):
+        return Step(
+            event=event,
+            time_us=sent_us,
+            kind="drop",
+            nodes=nodes,
+            action="Append from n5 is dropped",
+            label="Append",
+            sender="n5",
+            sent_us=sent_us,
+        )
+
+    first = drop(1, sent_us=100, nodes=("n1", "n2"))
+    copy = drop(2, sent_us=100, nodes=("n2", "n1"))
+    later = drop(3, sent_us=200, nodes=("n1", "n2"))
+    assert without_repeated_drops([first, copy, later]) == (first, later)

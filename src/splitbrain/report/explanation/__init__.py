@@ -33,7 +33,7 @@ from splitbrain.report.explanation.same_failure import Failure
 from splitbrain.report.explanation.selection import select_steps
 from splitbrain.report.explanation.start_races import describe_start_race
 from splitbrain.report.explanation.state import offending_state, replay_steps
-from splitbrain.report.explanation.steps import StepWriter
+from splitbrain.report.explanation.steps import StepWriter, without_repeated_drops
 from splitbrain.report.explanation.stopped_timers import describe_stopped_timers
 from splitbrain.report.explanation.threads import with_threads
 from splitbrain.report.explanation.witness import Witness, stored_witness, witness_of
@@ -300,7 +300,7 @@ def _with_steps(
     changes, state = replay_steps(candidates, chosen, initial_states)
     faults, unlisted_count = _describe_faults(candidates, chosen)
     writer = StepWriter(candidates, chain, changes)
-    steps = tuple(writer.step(event_id) for event_id in chosen)
+    steps = without_repeated_drops(writer.step(event_id) for event_id in chosen)
 
     notes = [*describe_stopped_timers(candidates, initial_states), *explanation.notes]
     changed = (change for event_id in chosen for change in changes[event_id])

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
 from splitbrain._runtime.text import join_nodes
@@ -190,6 +190,20 @@ class StepWriter:
         if ending["t"] == event["t"]:
             return f"{verb} and {ending_kind}s at once"
         return f"{verb} for {duration(ending['t'] - event['t'])}"
+
+
+def without_repeated_drops(steps: Iterable[Step]) -> tuple[Step, ...]:
+    """Keep one step for a dropped broadcast, since each of them names all of its receivers."""
+    kept = []
+    shown_drops = set()
+    for step in steps:
+        if step.kind == "drop":
+            drop = (step.sender, step.sent_us, step.label, frozenset(step.nodes))
+            if drop in shown_drops and len(step.nodes) > 1 and not step.witness:
+                continue
+            shown_drops.add(drop)
+        kept.append(step)
+    return tuple(kept)
 
 
 def _is_same_drop(event: Event, other: Event) -> bool:
