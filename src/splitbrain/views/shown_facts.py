@@ -64,7 +64,7 @@ class NamedRumor(NamedTuple):
 
     name: str
     arrivals: Sequence[Arrival]
-    removed_us: Mapping[str, int]
+    removed_us: Mapping[str, int] = {}
 
 
 @dataclass(frozen=True, slots=True)
