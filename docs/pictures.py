@@ -1,7 +1,7 @@
 """Regenerate the manual's pictures: ``python -m docs.pictures [NAME…]``, or ``make pictures``.
 
 Plots come from the ``console`` blocks that write a PNG file which their page includes, or from
-`UNSHOWN_COMMANDS`. The other pictures are browser screenshots.
+`UNSHOWN_COMMANDS`. The other pictures are browser screenshots, and one is an animation of many.
 """
 
 from __future__ import annotations
@@ -19,9 +19,13 @@ DOCS = Path(__file__).resolve().parent
 PICTURES = DOCS / "pictures"
 BLOCK = re.compile(r"^```console\n(.*?)^```", re.MULTILINE | re.DOTALL)
 COMMAND = re.compile(r"^\$ splitbrain (.*?)(?:\s+#.*)?$", re.MULTILINE)
-INCLUDED = re.compile(r"!\[[^\]]*\]\((?:docs/)?pictures/([\w-]+\.png)\)")
+INCLUDED = re.compile(r"!\[[^\]]*\]\((?:docs/)?pictures/([\w-]+\.(?:png|gif))\)")
 WRITTEN = re.compile(r"(?:--out|-o|--plot) ([\w-]+\.png)\b")
 BYTES_MAX = 150_000
+ANIMATION = "playground.gif"
+ANIMATION_BYTES_MAX = 1_500_000
+FRAME_MS = 100  # with `screens.FRAME_US`, the playground's default speed
+LAST_FRAME_MS = 3_000
 MAIN = "import sys; from splitbrain.cli import main; sys.exit(main())"
 UNSHOWN_COMMANDS = {
     "election.png": "plot raft-split-brain --window 5.14s..5.18s --only type!=Request",
@@ -75,14 +79,45 @@ def save_picture(output: Path, name: str) -> None:
     """Quantize a picture into docs/pictures; exit if it exceeds `BYTES_MAX`."""
     PICTURES.mkdir(exist_ok=True)
     quantize(output).save(PICTURES / name, optimize=True)
+    report_size(name, BYTES_MAX)
+
+
+def save_animation(frames: Sequence[Path], name: str) -> None:
+    """Save frames as a looping GIF; exit if it exceeds `ANIMATION_BYTES_MAX`."""
+    from PIL import Image
+
+    images = [Image.open(frame).convert("RGB") for frame in frames]
+    # With one palette for all frames, the GIF stores only the pixels that change.
+    samples = images[:: len(images) // 4]
+    width, height = images[0].size
+    strip = Image.new("RGB", (width, height * len(samples)))
+    for number, sample in enumerate(samples):
+        strip.paste(sample, (0, number * height))
+    strip_file = frames[0].with_name("palette.png")
+    strip.save(strip_file)
+    palette = quantize(strip_file, max_colours=255)  # the last index marks unchanged pixels
+    first, *rest = (image.quantize(palette=palette, dither=Image.Dither.NONE) for image in images)
+    durations = [*[FRAME_MS] * len(rest), LAST_FRAME_MS]
+    first.save(
+        PICTURES / name,
+        save_all=True,
+        append_images=rest,
+        duration=durations,
+        loop=0,
+        optimize=True,
+    )
+    report_size(name, ANIMATION_BYTES_MAX)
+
+
+def report_size(name: str, limit: int) -> None:
     size = (PICTURES / name).stat().st_size
     print(f"{name}: {size / 1000:.0f} kB", flush=True)
-    if size > BYTES_MAX:
-        sys.exit(f"{name} has {size:,} bytes; the limit is {BYTES_MAX:,}")
+    if size > limit:
+        sys.exit(f"{name} has {size:,} bytes; the limit is {limit:,}")
 
 
-def quantize(path: Path) -> Any:
-    """Reduce an image to 256 colours, about a third of its file size.
+def quantize(path: Path, max_colours: int = 256) -> Any:
+    """Reduce an image to a palette, and so to about a third of its file size.
 
     Standard quantizers lose pale and rare colours, such as fault tints and node colours. This one
     starts with the most frequent colours and repeatedly adds the worst-represented one.
@@ -97,7 +132,7 @@ def quantize(path: Path) -> Any:
     rgb = np.stack((colours >> 16, colours >> 8 & 255, colours & 255), axis=1)
     chosen = np.argsort(-count, kind="stable")[:32].tolist()
     nearest, error = np.zeros(len(rgb), np.uint8), np.full(len(rgb), 1 << 20)
-    for number in range(min(256, len(rgb))):
+    for number in range(min(max_colours, len(rgb))):
         if number == len(chosen):
             chosen.append(int(np.argmax(error * np.sqrt(count))))
         distance = ((rgb - rgb[chosen[number]]) ** 2).sum(axis=1)
@@ -120,6 +155,7 @@ def screens(names: Sequence[str]) -> None:
         lab,
         lesson,
         playground,
+        playground_frames,
         views,
     )
 
@@ -129,7 +165,8 @@ def screens(names: Sequence[str]) -> None:
     site, join = wanted(names, "site.png"), wanted(names, "classroom-join.png")
     plays, real = wanted(names, "playground.png"), wanted(names, "playground-cluster.png")
     compares = wanted(names, "playground-detectors.png")
-    if not (lessons or panels or live or site or join or plays or real or compares):
+    moves = wanted(names, ANIMATION)
+    if not (lessons or panels or live or site or join or plays or real or compares or moves):
         return
     with tempfile.TemporaryDirectory() as folder, browser() as chromium:
         for output in views(chromium, Path(folder)) if panels else ():
@@ -139,6 +176,8 @@ def screens(names: Sequence[str]) -> None:
             save_picture(classroom(chromium, Path(folder)), "classroom.png")
         if plays:
             save_picture(playground(chromium, Path(folder)), "playground.png")
+        if moves:
+            save_animation(list(playground_frames(chromium, Path(folder))), ANIMATION)
         if compares:
             save_picture(detectors(chromium, Path(folder)), "playground-detectors.png")
         if real:

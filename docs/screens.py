@@ -30,6 +30,8 @@ LINE_PATH = [("n1", -80, 50), ("n2", 80, 48)]
 """Mouse paths that draw partitions in the classroom: a ring around two servers, then a line."""
 STUDENT_URL = "http://192.0.2.7:45123/k7m2pq9xw4"
 """A fixed documentation address (RFC 5737), so that the QR code is the same in every capture."""
+FRAME_US = 5_000
+"""The simulated time between two frames of the animation."""
 KEY_CHAPTERS = {"raft-figure-8": "What followers do"}
 """The lessons that the manual shows, and the chapter to capture in each."""
 
@@ -162,6 +164,28 @@ def playground(browser: Any, folder: Path) -> Path:
         path = screenshot(page, folder / "playground.png")
         page.close()
     return path
+
+
+def playground_frames(browser: Any, folder: Path) -> Iterator[Path]:
+    """Capture a frame every `FRAME_US`, while a partition leaves two Raft leaders and heals."""
+    actions = {
+        480_000: {"partition": [["n4", "n5"]]},
+        530_000: {"client": "c4", "put": ["x", 2]},
+        760_000: {"client": "c1", "put": ["x", 3]},
+        920_000: {"heal": 0},
+    }
+    with live_server("raft", ()) as address:
+        page = browser.new_page(viewport=SIZE, reduced_motion="reduce", color_scheme="light")
+        page.goto(address)
+        page.wait_for_selector("html[data-ready]")
+        seek(page, 300_000)
+        page.evaluate("act => splitbrain.playground.act(act)", {"client": "c4", "put": ["x", 1]})
+        for us in range(420_000, 1_060_000, FRAME_US):
+            seek(page, us)
+            yield screenshot(page, folder / f"frame-{us}.png")
+            if us in actions:
+                page.evaluate("act => splitbrain.playground.act(act)", actions[us])
+        page.close()
 
 
 def detectors(browser: Any, folder: Path) -> Path:

@@ -16,7 +16,15 @@ from pkgutil import resolve_name
 import click
 import pytest
 
-from docs.pictures import DOCS, INCLUDED, PICTURES, pages, picture_blocks
+from docs.pictures import (
+    ANIMATION,
+    ANIMATION_BYTES_MAX,
+    DOCS,
+    INCLUDED,
+    PICTURES,
+    pages,
+    picture_blocks,
+)
 from splitbrain.cli import main
 from splitbrain.scenarios.loader import library
 from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS
@@ -271,3 +279,4 @@ def test_every_picture_is_used_and_every_plot_has_its_command() -> None:
     assert included == files
     assert {name for name in files if not name.startswith(prefixes)} == plots
     assert sum(path.stat().st_size for path in PICTURES.iterdir()) < 4_000_000
+    assert (PICTURES / ANIMATION).stat().st_size < ANIMATION_BYTES_MAX
