@@ -207,7 +207,12 @@ class ConfigurationChanged:
 
 
 _script = []
-_OUTCOMES = {"ok": sb.ok(), "fail": sb.fail("no"), "info": sb.info("lost")}
+_OUTCOMES = {
+    "ok": sb.ok(),
+    "fail": sb.fail("no"),
+    "unexplained": sb.fail(None),
+    "info": sb.info("lost"),
+}
 
 
 @sb.process(clock=True)

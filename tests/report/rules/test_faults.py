@@ -1,9 +1,15 @@
 """The rules that word faults, fold their repetitions, and name the messages that they dropped."""
 
+from dataclasses import replace
+
 import pytest
 
-from splitbrain.report.run_timeline import fault_words, stored_timeline
+from splitbrain.report.run_timeline import fault_words, read_facts, stored_timeline, summarize
 from splitbrain.report.run_timeline.record import record_run
+from splitbrain.sim.faults.describe import FULL_DISK_CRASH
+from splitbrain.sim.faults.faults import Reset, node_targets
+from splitbrain.sim.faults.targets import TRIGGER
+from splitbrain.sim.faults.usage import Usage
 from tests.report.rules.scripts import (
     BecameLeader,
     Began,
@@ -19,6 +25,7 @@ from tests.report.rules.scripts import (
     page,
     play,
 )
+from tests.report.rules.traces import event, record_of
 
 pytestmark = pytest.mark.moderate
 
@@ -372,3 +379,141 @@ def test_message_is_not_said_to_reach_a_node_for_which_it_is_lost():
     drop = {"at": "100ms", "message": {"from": "n1", "to": "n2"}, "does": "drop"}
     twice = at(200, "n1", Send("n2", Ping()), Send("n2", Ping()))
     assert losses(twice, faults=[drop]) == ["Ping from n1 to n2 is lost"]
+
+
+def test_lost_messages_are_left_out_for_lack_of_room_and_on_a_page():
+    record = record_run(
+        play(at(200, "n1", Send("n2", Ping())), at(300, "n3", Learned("a")), faults=[LOSS])
+    )
+    record.is_bundled = True
+    assert [line[0].kind for line in summarize(read_facts(record), 2)] == ["fault", "spread"]
+    assert [fact.kind for fact in read_facts(record, is_detailed=True)] == ["fault", "spread"]
+
+
+def test_messages_that_a_crash_dropped_are_not_named():
+    assert losses(at(200, "n1", Send("n2", Ping())), faults=[crash("n2", 100)]) == []
+
+
+def test_crash_follows_only_a_step_of_its_own_node_and_time():
+    steps = [at(100, "n1", Learned("a")), at(200, "n2", BecameLeader(1))]
+    assert lines(play(*steps, faults=[crash("n1", 200)]))[1] == "200 n1 (origin) crashes"
+
+
+def test_crash_of_several_nodes_follows_the_step_that_it_interrupts():
+    faults = [{"at": "0s", "after": {"observes": "BecameLeader"}, "crash": ["n1", "n2"]}]
+    assert lines(play(at(200, "n1", BecameLeader(1)), faults=faults))[0] == "200 n1 leads term 1"
+
+
+def test_instant_restart_follows_its_crash():
+    run = play(faults=[{"at": "200ms", "restart": "n1"}])
+    assert lines(run) == ["200 n1 crashes", "200 n1 restarts"]
+
+
+def test_instant_restarts_are_folded_too():
+    assert lines(play(faults=[repeated(3, restart="n1")]), max_lines=1) == [
+        "100–300 n1 crashes for 0s, every 100ms (3 times)"
+    ]
+
+
+def test_repetitions_of_a_triggered_fault_are_folded():
+    trigger = {"at": "0s", "after": {"observes": "Learned"}, "repeat": 3}
+    steps = [at(ms, "n1", Learned(ms)) for ms in (100, 200, 400)]
+    run = play(*steps, faults=[trigger | {"for": "10ms", "pause": "n2"}])
+    assert lines(run, "fault", max_lines=4) == [
+        "100–400 n2 pauses for 10ms, every 100ms to 200ms (3 times)"
+    ]
+
+
+def test_repetitions_with_a_long_text_are_counted():
+    fault = repeated(3, link={"from": "n1", "to": ["n2", "n3"]}, delay="5ms", loss="10%")
+    (line,) = lines(play(*CHATTER, faults=[fault | {"for": "60ms"}]), max_lines=1)
+    assert line == "100–300 3 link faults for 60ms, every 100ms"
+
+
+def test_crash_is_not_folded_with_the_pauses_of_its_node():
+    faults = [repeated(3, pause="n1") | {"for": "60ms"}, crash("n1", 300)]
+    assert "300 n1 crashes" in lines(play(faults=faults), max_lines=2)
+
+
+def test_only_a_partition_heals():
+    assert lines(play(*CHATTER, faults=[LOSS | {"for": "300ms"}]), "repair") == [
+        "400 the link fault ends"
+    ]
+
+
+def test_faults_that_stop_no_node_are_counted_once_however_many_they_hit():
+    faults = [{"at": f"{ms}ms", "clock_step": "all", "by": "1ms"} for ms in (100, 200, 400)]
+    (line,) = lines(play(faults=faults), max_lines=1)
+    assert line.startswith("100–400 3 clock")
+
+
+@pytest.mark.parametrize(
+    ("fault", "words"),
+    [
+        ({"restart": "n1", "for": "50ms"}, "n1 restarts"),
+        (
+            {"partition": "ring", "after": {"observes": "Learned"}},
+            "each node reaches only its two neighbours",
+        ),
+        (
+            {"disk": "n1", "fault": "slow", "delay": "1500ms"},
+            "the disk of n1 takes 1.5s more for each sync",
+        ),
+    ],
+)
+def test_words_of_a_fault_say_what_it_really_did(fault, words):
+    step = at(200, "n1", Learned("a"), term=1)
+    run = play(step, nodes=5, protocol=Server, faults=[{"at": "100ms", "optional": True, **fault}])
+    assert fault_words(record_run(run)) == {0: words}
+
+
+@pytest.mark.parametrize(("n2_down_ms", "words"), [(50, "n1 crashes"), (None, "n1, n2 crash")])
+def test_words_of_a_crash_leave_out_a_target_that_was_already_down(n2_down_ms, words):
+    faults = [crash(["n1", "n2"], 100, 50), *([crash("n2", n2_down_ms)] if n2_down_ms else [])]
+    assert words in fault_words(record_run(play(faults=faults))).values()
+
+
+def test_words_of_a_crash_leave_out_a_target_that_only_a_later_fault_crashes():
+    faults = [crash("n2", 50, 200), crash(["n1", "n2"], 100, 50), crash("n2", 500)]
+    assert "n1, n2 crash" not in fault_words(record_run(play(faults=faults))).values()
+
+
+def test_losses_on_one_line_are_counted_after_the_first():
+    steps = [at(200 + turn, "n1", Send("n2", Ping())) for turn in range(3)]
+    record = record_run(play(*steps, faults=[LOSS]))
+    record.is_bundled = True
+    _, *lost = read_facts(record)
+    assert lost[0].describe(lost) == "Ping from n1 to n2 is lost; 2 more losses"
+
+
+def test_leaves_are_counted_as_departures():
+    record = record_of(*(event(ms, f"n{ms}", "leave") for ms in (1, 2, 3)))
+    assert {fact.label for fact in read_facts(record)} == {"departure"}
+
+
+def test_restart_after_an_exit_is_left_out_before_the_exit():
+    record = record_run(play(faults=[crash("n1", 100, 10)]))
+    record.programs.exits[100_000, "n1"] = 1
+    assert [fact.is_minor for fact in read_facts(record)] == [False, True]
+
+
+@pytest.mark.parametrize(
+    ("src", "dst", "ends"),
+    [
+        ((TRIGGER,), node_targets(["n2"]), "n3 and n2 are reset"),
+        (node_targets(["n1"]), (TRIGGER,), "n1 and n3 are reset"),
+        (node_targets(["n1"]), node_targets(["n2"]), "n1 and n2 are reset (here n3)"),
+    ],
+)
+def test_reset_names_the_node_that_triggered_it(src, dst, ends):
+    record = record_of()
+    record.usage = [Usage(0, Reset(at_us=10, src=src, dst=dst), 1, ("n3",))]
+    assert fault_words(record) == {0: f"the connections between {ends}"}
+
+
+def test_full_disk_says_whether_a_write_fails_or_crashes_its_node():
+    faults = [{"at": "100ms", "disk": "n1", "fault": "full"}]
+    record = record_run(play(at(200, "n1", term=1), protocol=Server, faults=faults))
+    assert fault_words(record) == {0: f"the disk of n1 is full{FULL_DISK_CRASH}"}
+    record.usage = [replace(record.usage[0], has_failed_write=True)]
+    assert "ENOSPC" in fault_words(record)[0]

@@ -2,11 +2,14 @@
 
 import pytest
 
+from splitbrain.report.run_timeline import stored_timeline
 from splitbrain.report.run_timeline.leaders import leader_facts
+from splitbrain.report.run_timeline.record import record_run
 from splitbrain.sim.check.elections import Leadership
 from tests.report.rules.scripts import (
     Actor,
     BecameLeader,
+    Learned,
     Ping,
     RequestVote,
     Send,
@@ -19,6 +22,7 @@ from tests.report.rules.scripts import (
     page,
     play,
 )
+from tests.report.rules.traces import event, record_of
 
 pytestmark = pytest.mark.moderate
 
@@ -157,8 +161,18 @@ STANDS = at(10, "n1", role="candidate", term=1)
         ([STANDS, at(20, "n2", role="leader", term=2)], True),
         ([STANDS, at(20, "n2", term=1), at(30, "n2", role="learner")], True),
         ([at(10, "n1", role="candidate")], False),
+        ([STANDS, at(20, "n1", role="primary")], False),
     ],
-    ids=["open", "pre-vote", "won", "reported", "later term", "role of a non-candidate", "no term"],
+    ids=[
+        "open",
+        "pre-vote",
+        "won",
+        "reported",
+        "later term",
+        "role of a non-candidate",
+        "no term",
+        "primary",
+    ],
 )
 def test_election_has_no_winner_if_nobody_leads_its_term(steps, is_lost):
     expected = ["10 n1 starts 1 election without a winner (term 1)"] if is_lost else []
@@ -211,3 +225,101 @@ def test_other_events_with_the_fields_of_a_vote_request_are_no_refusals():
     odd = [RequestVote(term=(1, "n1")), Ping(RequestVote(term=1))]
     run = play(STANDS, at(20, "n1", *(Send("n2", message) for message in odd)), protocol=Server)
     assert lines(run) == ["10 n1 starts 1 election without a winner (term 1)"]
+
+
+def test_elections_without_a_winner_are_counted_together_whether_or_not_they_are_over():
+    run = play(STANDS, at(20, "n1", term=2), protocol=Server)
+    assert lines(run) == ["10–20 n1 starts 2 elections without a winner (terms 1–2)"]
+    assert page(run)[-1] == (
+        "20 n1 starts 1 election without a winner (term 1); n1 stands for election in term 2"
+    )
+
+
+def test_node_is_the_leader_in_each_of_its_tenures():
+    steps = [
+        at(10, "n1", BecameLeader(1)),
+        at(20, "n1", SteppedDown(1)),
+        at(30, "n1", BecameLeader(2)),
+    ]
+    run = play(*steps, faults=[{"at": "40ms", "crash": "n1"}])
+    assert lines(run, "fault") == ["40 n1 (leader) crashes"]
+
+
+def test_refused_votes_are_left_out_for_lack_of_room():
+    assert lines(refused_candidacy(at(50, "n3", Learned("a"))), max_lines=2) == [
+        "10 n1 starts 1 election without a winner (term 1)",
+        "50 the rumor “a” starts at n3",
+    ]
+
+
+def stored_texts(*events, protocol="user:Node"):
+    """Return the timeline of a trace that is stored without its result."""
+    record = record_of(*events, scenario={"protocol": protocol})
+    return [entry.text for entry in stored_timeline(record, None).entries]
+
+
+N1_LEADS = event(10, "n1", delta={"role": "leader", "term": 1})
+
+
+def test_roles_in_a_trace_show_rivals_and_tell_a_step_down_from_a_crash():
+    second = event(20, "n2", delta={"role": "leader", "term": 2})
+    ends = [event(30, "n1", delta={"role": "follower"}), event(40, "n2", "crash")]
+    assert stored_texts(N1_LEADS, second, *ends, event(50, "n3", delta={"role": "leader"})) == [
+        "n1 leads term 1",
+        "n2 leads term 2, but n1 still thinks it leads",
+        "n1 steps down",
+        "n2 (leader) crashes",
+        "n3 leads",
+    ]
+
+
+@pytest.mark.parametrize(
+    ("kind", "reason"),
+    [("timer", ", having heard from no majority (CheckQuorum)"), ("operation", "")],
+)
+def test_step_down_on_the_quorum_timer_is_check_quorum(kind, reason):
+    step = event(20, "n1", kind, operation=0, value={"$": "QuorumDue"}, delta={"role": "follower"})
+    assert f"n1 steps down{reason}" in stored_texts(N1_LEADS, step)
+
+
+@pytest.mark.parametrize(
+    ("protocol", "expected"),
+    [
+        ("raft", "n2 leads term 2, but n1 still thinks it leads"),
+        ("bully", "n2 leads, but n1 still thinks it leads"),
+    ],
+)
+def test_bundled_protocol_reports_its_step_downs_but_its_terms_may_be_local(protocol, expected):
+    elections = [
+        event(term, f"n{term}", effects=[{"observe": {"$": "BecameLeader", "term": term}}])
+        for term in (1, 2)
+    ]
+    assert stored_texts(*elections, protocol=protocol)[1] == expected
+
+
+def test_vote_request_is_a_message_that_is_an_object():
+    stands = event(10, "n1", delta={"role": "candidate", "term": 1})
+    fields = {"term": 1, "last_log_term": 0}
+    others = [event(20, "n2", value=fields), event(30, "n2", "message", src="n1", value=[fields])]
+    assert stored_texts(stands, *others) == ["n1 starts 1 election without a winner (term 1)"]
+
+
+def test_role_shows_the_winner_of_a_term_if_the_observation_has_none():
+    run = play(STANDS, at(20, "n2", BecameLeader(), role="leader", term=1), protocol=Server)
+    assert lines(run, "election") == []
+
+
+def test_change_of_another_field_does_not_end_a_candidacy():
+    run = play(STANDS, at(20, "n1", commit_index=1), protocol=Server)
+    assert page(run) == ["10 n1 stands for election in term 1"]
+
+
+@pytest.mark.parametrize(
+    "lost", [{"term": 2}, {"role": "leader", "term": 2}], ids=["no role", "promotion"]
+)
+def test_lost_step_is_a_step_down_only_if_it_gives_up_the_lead(lost):
+    step = at(100, "n1", Send("n3", Ping()), **lost)
+    run = play(
+        step, protocol=Server, disk={"sync": "20ms"}, faults=[{"at": "110ms", "crash": "n1"}]
+    )
+    assert record_run(run).states.undone_step_downs == []

@@ -430,3 +430,113 @@ INSTALLED = "1000 n3 installed a snapshot, but the others have compacted past it
 def test_member_needs_a_snapshot_if_no_other_log_has_its_next_entry(n2_first, n3_steps, expected):
     logs = [at(50, "n1", log=log(1, first=10)), at(50, "n2", log=log(1, first=n2_first))]
     assert lags(*commit(10), *logs, *n3_steps) == [BEHIND, *expected]
+
+
+def test_commit_index_covers_no_later_entry_and_its_first_committer_counts():
+    steps = [
+        HOLDS,
+        at(12, "n3", term=1, log=log(1, 2), commit_index=1),
+        at(13, "n2", term=1, log=log(1, 1), commit_index=2),
+        at(14, "n3", commit_index=2),
+        at(20, "n1", src="n2", term=2, log=log(1)),
+    ]
+    assert overwrites(*steps) == ["20 n2 overwrites entry 2 of term 1 at n1 (committed)"]
+
+
+def test_log_that_is_not_watched_cannot_hide_a_snapshot():
+    steps = [at(10, "n1", term=1, log=log(1, 1), commit_index=2), at(20, "n1", src="n2", log=log())]
+    assert overwrites(*steps) == ["20 n2 overwrites entries 1–2 of term 1 at n1 (committed)"]
+
+
+def test_watched_log_with_new_entries_was_not_emptied_by_a_snapshot():
+    assert watched_overwrites(reading(patch(1, 2), term=2), committed=2) == [
+        "n2 overwrites entries 1–2 of term 1 at n1 (committed)"
+    ]
+
+
+def test_late_copy_that_a_crash_undoes_is_not_listed():
+    found = overwrites(
+        at(10, "n1", term=3, log=log(1)),
+        at(100, "n2", src="n1", term=3, log=log(1)),
+        at(200, "n1", src="n3", term=4, log=log(2)),
+        disk={"sync": "20ms"},
+        faults=[{"at": "110ms", "crash": "n2"}],
+    )
+    (line,) = found
+    assert line.startswith("200 n3 overwrites entry 1")
+
+
+def test_sliced_tuple_does_not_count_as_a_copy():
+    steps = [
+        at(5, "n3", log=(NEW, OLD)),
+        at(6, "n3", src="n2", log=(OLD,)),
+        at(10, "n1", log=(OLD,)),
+    ]
+    steps += [at(19, "n2", Send("n1", Ping(NEW))), on("n1", Ping(NEW), log=(NEW,))]
+    run = play(*steps, protocol=Server)
+    assert lines(run) == ["20 n2 overwrites entry 1 of term 1 at n1 (uncommitted)"]
+    assert record_run(run).states.has_sliced_logs
+
+
+@pytest.mark.parametrize(
+    ("new_log", "expected"),
+    [
+        ({"first": 1, "entries": [{"term": 1}, {"term": 2}, {"term": 2}]}, []),
+        (
+            {"first": 2, "entries": [{"term": 1}, {"term": 2}]},
+            ["n2 overwrites entry 2 of term 2 at n1"],
+        ),
+    ],
+)
+def test_log_that_a_delta_gives_in_full_is_compared_by_index(new_log, expected):
+    steps = [event(10, "n1", delta={"log": patch(1, 1, 2)})]
+    assert (
+        texts(record_of(*steps, event(20, "n1", "message", src="n2", delta={"log": new_log})))
+        == expected
+    )
+
+
+@pytest.mark.parametrize("other", [{"k": 1}, "text", 7, []])
+def test_field_log_of_another_shape_has_no_entries(other):
+    steps = [event(ms, "n1", "message", src="n2", delta={"log": other}) for ms in (10, 20)]
+    assert texts(record_of(*steps)) == []
+
+
+def test_fields_of_a_client_are_not_followed():
+    assert texts(record_of(event(10, "c1", delta={"role": "leader", "commit_index": 1}))) == []
+
+
+def test_entries_of_several_terms_have_the_range_of_their_terms():
+    assert overwrites(at(10, "n1", log=log(1, 2, 3)), at(20, "n1", src="n2", log=log(4))) == [
+        "20 n2 overwrites entries 1–3 of terms 1–3 at n1 (uncommitted)"
+    ]
+
+
+def test_member_is_not_behind_the_commits_of_another_group():
+    groups = {"protocol": {"a": Server, "b": Server}, "nodes": {"a": 2, "b": 1}}
+    assert lines(play(*MEMBERS, *commit(10), **groups)) == []
+
+
+def test_late_copy_is_left_out_for_lack_of_room():
+    steps = [at(10, "n1", term=3, log=log(1)), at(20, "n2", src="n1", term=3, log=log(1))]
+    run = play(*steps, at(30, "n2", src="n3", term=4, log=log(2)), protocol=Server)
+    assert [line[:2] for line in lines(run, max_lines=1)] == ["30"]
+
+
+def test_tuple_that_only_gets_shorter_may_have_been_sliced():
+    assert list_overwrites((OLD, OLD), (OLD,), carried=None) == []
+
+
+def test_watched_log_is_overwritten_even_in_a_step_that_a_crash_undoes():
+    step = reading(patch(2, 2), term=2) | {"effects": [{"observe": {"$": "Appended"}}]}
+    found = watched_overwrites(step, event(30, "n1", "crash"), untraced={"lost_steps": [2]})
+    assert found == [BY_LEADER]
+
+
+def test_watched_log_that_a_delta_gives_in_full_is_no_truncation():
+    assert watched_overwrites(reading({"first": 1, "entries": [{"term": 1}]}, term=2)) == []
+
+
+def test_usual_delay_counts_each_commit_once():
+    idle = [at(ms, "n2", term=ms) for ms in (400, 500, 600)]
+    assert lags(*commit(10), *idle) == [BEHIND]

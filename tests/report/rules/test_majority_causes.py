@@ -256,3 +256,57 @@ def test_majority_is_missing_only_in_all_configurations_that_running_servers_use
     down = "n2 was down" if voters == "the voters in force (n1, n2)" else "n2, n3 were down"
     expected = f"Cause: no majority of {voters} was up and connected: {down}"
     assert found == ([expected] if voters else [])
+
+
+def test_success_of_a_call_from_the_same_moment_counts():
+    run = play(
+        workload=[call(100, "n1", takes=None), call(100, "n1")], protocol=Server, faults=TWO_DOWN
+    )
+    assert not causes(run, PROGRESS, 500, "n1", operations=(SimpleNamespace(id=0),))
+
+
+def test_servers_are_connected_only_if_messages_get_through_both_ways():
+    cut = fault("partition", {"from": ["n2", "n3"], "to": "all"}, 50)
+    assert explain(*all_to_all(200), faults=[cut]) == [SEPARATED]
+
+
+def test_random_loss_breaks_no_link():
+    assert explain(*all_to_all(200), faults=[fault("link", "all", 50, loss="99.99%")]) == []
+
+
+def test_messages_to_a_crashed_server_do_not_show_a_broken_link():
+    faults = [fault("crash", ["n2", "n3"], 150)]
+    assert explain(*all_to_all(200), faults=faults) == []
+
+
+@sb.process(clock=True)
+class ReconfigurableWithLearners(Reconfigurable):
+    learners: tuple[str, ...] = ("n3",)
+
+
+def test_configuration_names_the_voters_of_servers_that_list_learners():
+    found = explain(uses(10, "n1", ALL), protocol=ReconfigurableWithLearners, faults=TWO_DOWN)
+    assert found == [f"Cause: {NO_MAJORITY}n2, n3 were down"]
+
+
+def test_disk_of_a_node_that_is_no_server_is_not_listed():
+    kinds = {"protocol": {"back": Server, "front": OnlyVotes}, "nodes": {"back": 3, "front": 1}}
+    steps = [at(10, "n2", role="leader"), on("n1", Put, Send("n2", Ping()))]
+    found = explain(*steps, write(50, "n2"), write(50, "n4"), disk={"sync": "900ms"}, **kinds)
+    assert found == [DISK.format(0.05)]
+
+
+def test_up_to_four_disks_are_listed():
+    writes = [write(50 + number, f"n{number}") for number in range(2, 8)]
+    request = on("n1", Put, Send("n2", Ping()))
+    (note,) = explain(request, *writes, nodes=7, disk={"sync": "900ms"})
+    assert "of n5" in note and "of n6" not in note
+
+
+def test_configuration_of_a_node_that_is_no_server_does_not_count():
+    kinds = {
+        "protocol": {"a": Reconfigurable, "b": ReconfigurableWithLearners},
+        "nodes": {"a": 3, "b": 1},
+    }
+    steps = [LEADS, uses(10, "n1", ALL), uses(10, "n4", ["n1"])]
+    assert explain(*steps, faults=TWO_DOWN, **kinds) == [f"Cause: {NO_MAJORITY}n2, n3 were down"]

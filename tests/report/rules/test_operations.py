@@ -3,13 +3,14 @@
 import pytest
 
 from splitbrain.protocols.client import Outcome
-from splitbrain.report.run_timeline import stored_timeline
+from splitbrain.report.run_timeline import read_facts, stored_timeline
 from splitbrain.report.run_timeline.narration import narrate
 from splitbrain.report.run_timeline.operations import format_call
 from splitbrain.report.run_timeline.record import record_run
 from splitbrain.report.run_timeline.values import revive
 from splitbrain.sim.cluster import OperationRecord
 from tests.report.rules.scripts import (
+    BecameLeader,
     Began,
     Configuration,
     ConfigurationChanged,
@@ -64,6 +65,10 @@ def test_transactions_and_rumors_stand_for_all_operations_but_administrative_one
         (call(100, "n1", outcome="fail"), "101 Put(1, fail) at n1 fails after 1ms: no"),
         (call(100, "n1", takes=0, outcome="fail"), "100 Put(0, fail) at n1 fails: no"),
         (call(100, "n1", takes=None), "100 Put(None, ok) at n1 gets no answer"),
+        (
+            call(100, "n1", "Get", outcome="unexplained"),
+            "101 Get(1, unexplained) at n1 fails after 1ms",
+        ),
         (call(100, "n1", "Get", takes=2), "102 Get(2, ok) at n1 succeeds: no value"),
         (call(100, "n1", "Get", takes=2, outcome="v"), "102 Get(2, v) at n1 succeeds: v"),
     ],
@@ -141,11 +146,15 @@ def test_page_names_the_server_that_answered_if_a_client_asked_another(asked, an
     invocation = {"kind": "operation", "operation": 0, "value": {"$": "Put"}, "effects": requests}
     answer = {"kind": "message", "src": answering, "value": 1, "effects": [reply]}
 
-    def last_wording(node):
-        record = record_of(event(10, node, **invocation), event(12, node, **answer))
+    def last_wording(node, **scenario):
+        record = record_of(
+            event(10, node, **invocation), event(12, node, **answer), scenario=scenario
+        )
         return narrate(record)[0]["wordings"][-1][-1]
 
     assert last_wording("c1") == f"Put at c1{expected}"
+    assert last_wording("c1", traffic={"pinned": False}) == f"Put at c1{expected}"
+    assert last_wording("n3", traffic={"pinned": True}) == "Put at n3 succeeds"
     assert last_wording("n3") == "Put at n3 succeeds"  # a server may send for any other reason
 
 
@@ -192,6 +201,7 @@ def test_page_lets_the_server_stand_for_a_pinned_client(request_, outcome, value
         scenario={"traffic": {"pinned": True}},
     )
     assert narrate(record)[0]["wordings"][-1][-1] == expected
+    assert " at c1 " in stored_timeline(record, None).entries[-1].text  # a report names the client
 
 
 @pytest.mark.parametrize(
@@ -210,14 +220,14 @@ def test_call_is_named_by_its_class_unless_a_program_names_it(data, expected):
     assert format_call(revive(data)) == (name or data["$"], text)
 
 
-def requests(*calls):
+def requests(*calls, steps=(), name="ChangeMembership"):
     """Return the lines of some requests to n1, each given as its changes and its outcome."""
-    record = record_run(play())
+    record = record_run(play(*steps))
     record.history = [
         OperationRecord(
             number,
             "n1",
-            revive({"$": "ChangeMembership", "changes": changes}),
+            revive({"$": name, "changes": changes}),
             1000 * number,
             outcome and 1000 * number + 1,
             outcome and Outcome(outcome, None),
@@ -257,3 +267,18 @@ def test_configurations_are_listed_when_first_committed_unless_they_are_joint():
         "40 the voters become n1, n3",
     ]
     assert lines(run, max_lines=1) == ["20–40 2 membership changes; the voters become n1, n3"]
+
+
+def test_request_names_the_role_of_its_node_and_must_be_a_change_of_membership():
+    assert requests((ADD, "ok"), steps=[at(0, "n1", BecameLeader(1))]) == [
+        "n1 (leader) is asked to make n4 a voter"
+    ]
+    assert requests((ADD, "ok"), name="Edit") == []
+
+
+def test_operations_that_complete_after_the_violation_are_kept_and_counted_as_pending():
+    calls = [call(100 + number, "n1", takes=50) for number in range(12)]
+    record = record_run(play(workload=calls))
+    facts = [fact for fact in read_facts(record, until_us=120_000) if fact.kind == "operation"]
+    assert facts[0].describe(facts) == "12 operations: 12 pending"
+    assert not any(fact.is_minor for fact in facts)

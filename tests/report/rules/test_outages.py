@@ -63,8 +63,8 @@ def test_type_has_an_outage_from_its_third_failure_on_and_claims_the_failures():
 
 def test_type_that_succeeds_again_leaves_its_failures_to_the_client():
     reads = [failure(ms, "n2", takes=150, operation="Get") for ms in (200, 350, 500)]
-    recovered = call(650, "n2", "Get", takes=10)
-    assert outages(STEADY, *reads, recovered) == ["200 no request at n2 succeeds for 460ms"]
+    successes = [call(10, "n2", "Get"), call(650, "n2", "Get", takes=10)]
+    assert outages(STEADY, *reads, *successes) == ["200 no request at n2 succeeds for 460ms"]
 
 
 def test_type_that_succeeded_only_before_its_failures_has_a_lasting_outage():
@@ -111,7 +111,7 @@ def test_failures_amid_successes_are_routine_if_there_are_transactions():
 
 
 @pytest.mark.parametrize(
-    ("transactions", "expected"), [(11, []), (12, ["200 no request succeeds for 300ms"])]
+    ("transactions", "expected"), [(1, []), (11, []), (12, ["200 no request succeeds for 300ms"])]
 )
 def test_outage_is_left_out_if_each_transaction_has_its_own_line(transactions, expected):
     steps = [at(ms, "n1", Began(ms, ("n2",))) for ms in range(1, transactions + 1)]
@@ -234,4 +234,62 @@ def test_page_has_outages_only_if_there_are_too_many_operations_to_list():
     assert page(serve(call(0, "n1", every="2ms", times=99), last), "outage") == []
     assert page(serve(call(0, "n1", every="2ms", times=100), last), "outage") == [
         "400 no request succeeds"
+    ]
+
+
+def test_failure_that_takes_no_time_after_an_idle_period_is_counted():
+    failures = [failure(200, "n2", takes=150), failure(600, "n2", takes=0)]
+    assert outages(STEADY, *failures) == [
+        "200 2 requests in a row at n2 do not succeed, within 400ms"
+    ]
+
+
+def test_failures_that_a_type_has_claimed_do_not_keep_their_client_busy():
+    reads = [failure(ms, "n2", takes=150, operation="Get") for ms in (200, 350, 500)]
+    writes = [failure(300, "n2", takes=150), failure(560, "n2", takes=90), call(650, "n2")]
+    assert outages(STEADY, *reads, *writes, faults=[{"at": "280ms", "crash": "n3"}]) == [
+        "200 no Get succeeds until the end",
+        "300 2 requests in a row at n2 do not succeed, within 350ms",
+    ]
+
+
+def test_outage_is_not_listed_after_a_repair():
+    faults = [{"at": "100ms", "until": "210ms", "crash": "n3"}]
+    assert outages(call(10, "n1"), call(200, "n1", takes=500), faults=faults) == [
+        "200 no request succeeds for 500ms"
+    ]
+
+
+MANY = call(0, "n1", every="1ms", times=101)  # too many for a page to list
+
+
+def test_page_does_not_foretell_how_an_outage_goes_on():
+    calls = [failure(200, "n2", takes=150), failure(500, "n2", takes=150)]
+    assert page(serve(MANY, STEADY, *calls), "outage") == [
+        "200 no request at n2 succeeds",
+        "650 2 requests in a row at n2 do not succeed, within 450ms",
+    ]
+
+
+@pytest.mark.parametrize(
+    ("others", "node", "where"),
+    [([], "n1", ""), ([STEADY], "n2", " at n2")],
+    ids=["all", "partial"],
+)
+def test_page_keeps_an_outage_that_still_lasts_apart_from_an_earlier_one(others, node, where):
+    calls = [failure(200, node, 149), call(349, node), failure(600, node, 199), call(799, node)]
+    assert page(serve(MANY, *others, *calls), "outage")[2] == (
+        f"600 no request{where} succeeds for 150ms; no request{where} succeeds"
+    )
+
+
+@pytest.mark.parametrize(("count", "listed"), [(100, True), (101, False)])
+def test_page_lists_up_to_a_hundred_operations(count, listed):
+    assert bool(page(serve(call(0, "n1", every="2ms", times=count)), "operation")) is listed
+
+
+def test_ended_and_open_outages_share_one_clause_if_they_share_a_line():
+    run = serve(MANY, call(200, "n1", takes=150), call(700, "n1", takes=None))
+    assert lines(run, max_lines=1) == [
+        "200–700 no request succeeds for 150ms, or until the end (2 times)"
     ]

@@ -16,6 +16,8 @@ def explain(request, effect=REFUSAL, **fields):
     step = event(10, "n1", "message", src="n2", value=request, effects=[effect])
     _, *lines = trace_of(step)
     found = find_refusals([{"id": 0, **step}], lines, lambda: {"n1": {"fields": fields}})
+    kind = "refused-append" if "prev_log_term" in request else "refused-vote"
+    assert all(cause.kind in (kind, "no-vote") for cause in found.values())
     return [cause.text for cause in found.values()]
 
 

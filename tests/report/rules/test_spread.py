@@ -6,15 +6,19 @@ from typing import Any
 import pytest
 
 import splitbrain as sb
-from splitbrain.report.run_timeline import stored_timeline
+from splitbrain.protocols.detectors.heartbeat import Heartbeat
+from splitbrain.report.run_timeline import read_facts, stored_timeline, summarize
+from splitbrain.report.run_timeline.narration import narrate
 from splitbrain.report.run_timeline.observations import observation_facts
 from splitbrain.report.run_timeline.record import _read_convergence, record_run
-from splitbrain.report.run_timeline.stalls import WriteStall
+from splitbrain.report.run_timeline.stalls import WriteStall, find_stalls
 from splitbrain.sim.check.convergence import CatchUp, Disagreement
+from splitbrain.sim.cluster.early_messages import EarlySends, Stall
 from tests.report.rules.scripts import (
     Actor,
     Began,
     Learned,
+    Ping,
     Server,
     Voted,
     at,
@@ -115,9 +119,8 @@ def test_many_rumors_on_one_line_are_counted():
 
 def test_page_keeps_one_running_count_however_many_nodes_a_rumor_reaches():
     steps = [at(100 + number, f"n{number}", Learned("a")) for number in range(1, 25)]
-    wordings = page(play(*steps, nodes=24))
-    assert len(wordings) == 24
-    assert wordings[-1] == "124 the rumor “a” reaches all 24 nodes"
+    _, count = narrate(record_run(play(*steps, nodes=24)))
+    assert count["wordings"][-1] == (124_000, 124_000, "the rumor “a” reaches all 24 nodes")
 
 
 def updated(ms, node, writer, version, key="k"):
@@ -229,13 +232,14 @@ def test_two_observations_may_take_two_rows_before_they_are_counted(values, expe
     assert line.startswith(f"10 {expected}")
 
 
-def convergence(disagreements=(), catch_ups=(), faults=()):
+def convergence(disagreements=(), catch_ups=(), faults=(), max_lines=12):
     """Return the lines of a run in which the replicas' fields show these periods."""
     record = record_run(play(faults=list(faults)))
     record.known[_read_convergence] = SimpleNamespace(
         disagreements=disagreements, catch_ups=catch_ups
     )
-    return texts(record, "convergence")
+    found = summarize(read_facts(record), max_lines)
+    return [line[0].describe(line) for line in found if line[0].kind == "convergence"]
 
 
 def differ(from_ms, length_ms=None, **properties):
@@ -248,12 +252,22 @@ def differ(from_ms, length_ms=None, **properties):
         ([differ(10, 5), differ(100, 50)], ["50ms"]),
         ([differ(10, 50), differ(100, 5)], []),
         ([differ(10, 50), differ(100)], []),
+        ([differ(10, 5, spans_repair=True), differ(20, 9), differ(50, 6), differ(100)], []),
         ([differ(100, 50, ends_by_stop=True)], []),
         ([differ(100, 50, value=7)], []),
         ([differ(10, 5, spans_repair=True), differ(100, 50)], ["5ms"]),
         ([differ(10, 5, spans_repair=True), differ(20, 9), differ(100, 6)], []),
     ],
-    ids=["last and longest", "last", "never again", "stop", "value", "repair", "short repair"],
+    ids=[
+        "last and longest",
+        "last",
+        "never again",
+        "open is not usual",
+        "stop",
+        "value",
+        "repair",
+        "short repair",
+    ],
 )
 def test_agreement_is_listed_after_a_repair_or_else_after_a_final_long_period(periods, lengths):
     expected = [f"the live replicas agree again, after differing for {one}" for one in lengths]
@@ -289,3 +303,64 @@ def test_stall_names_the_role_of_its_node_and_its_messages():
         "the writes of n1 (leader) are stuck, but its heartbeats go on for 100ms",
         "the writes of n2 are stuck, but its messages go on for 200ms (2 times in all)",
     ]
+
+
+def test_stalls_of_several_nodes_share_a_line_and_a_page_keeps_an_open_one_apart():
+    record = record_run(play())
+    record.untraced.stalls = [
+        WriteStall("n1", ms * 1000, ms * 1000 + 5000, "beats") for ms in (1, 9)
+    ]
+    assert narrate(record)[0]["wordings"][2][-1].count("the writes of n1") == 2
+    record.untraced.stalls[1] = WriteStall("n2", 9000, 14_000, "beats")
+    (line,) = summarize(read_facts(record), max_lines=1)
+    assert line[0].describe(line) == "the writes of n1, n2 are stuck, but their beats go on for 5ms"
+
+
+def test_agreements_on_one_line_are_counted():
+    periods = [differ(10, 50, spans_repair=True, value=1), differ(100, 50, spans_repair=True)]
+    assert convergence(periods, max_lines=1) == [
+        "the live replicas agree again (2 times), after differing for 50ms"
+    ]
+
+
+def test_rumor_with_a_long_name_is_still_named():
+    assert lines(play(at(100, "n1", Learned("a" * 80)))) == [
+        f"100 the rumor “{'a' * 80}” starts at n1"
+    ]
+
+
+def test_start_of_a_rumor_has_no_side_after_the_partition_has_healed():
+    faults = [{"at": "50ms", "for": "10ms", "partition": [["n1"]]}]
+    assert lines(play(START, faults=faults)) == ["100 the rumor “a” starts at n1"]
+
+
+def test_pause_does_not_stop_a_node_from_spreading_a_rumor():
+    stop = at(300, "n1", Removed("a"))
+    assert deaths(START, SECOND, stop, faults=[{"at": "400ms", "pause": "n2"}]) == []
+
+
+def test_page_words_the_rumors_of_a_merged_line_together(monkeypatch):
+    monkeypatch.setattr("splitbrain.report.run_timeline.narration.MAX_LINES", 1)
+    assert page(play(START, at(200, "n2", Learned("b"))))[-1] == (
+        "200 the rumor “a” starts at n1; the rumor “b” starts at n2"
+    )
+
+
+@pytest.mark.parametrize(
+    ("classes", "is_repeated", "expected"),
+    [
+        ([Heartbeat], True, ["heartbeats"]),
+        ([Heartbeat, Ping], True, ["Heartbeat and Ping messages"]),
+        ([Heartbeat], False, []),
+    ],
+)
+def test_fsync_is_a_stall_if_a_receiver_got_two_messages_meanwhile(classes, is_repeated, expected):
+    cluster = play().cluster
+    stall = Stall("n1", 0, 5, is_repeated=is_repeated, classes=dict.fromkeys(classes))
+    cluster.get_or_create_shared_state(EarlySends).stalls["n1", 0] = stall
+    assert [one.messages for one in find_stalls(cluster)] == expected
+
+
+def test_catch_up_is_left_out_for_lack_of_room():
+    faults = [{"at": "100ms", "for": "100ms", "crash": "n1"}, {"at": "400ms", "crash": "n2"}]
+    assert convergence([], [CatchUp("n1", 0, 300_000, 5)], faults, max_lines=2) == []

@@ -264,6 +264,7 @@ GOSSIP = Pong(("n1", ("n2",)))
         ([], [STILL]),
         ([beat(310, "n3", message=GOSSIP)], []),
         ([beat(310, "n1", message=GOSSIP), beat(290, message=GOSSIP)], [STILL]),
+        ([beat(310, "n3", "n2", GOSSIP)], [STILL]),
         ([beat(310, "n1", "n3", GOSSIP), beat(320, "n3", message=Pong(("n1",)))], [STILL]),
         ([beat(310, "n3", message=GOSSIP), *(beat(320 + n, "n3") for n in range(19))], []),
         ([beat(310, "n3", message=GOSSIP), *(beat(320 + n, "n3") for n in range(20))], [STILL]),
@@ -276,3 +277,35 @@ def test_lasting_suspicion_names_the_last_message_unless_others_tell_of_the_peer
 def test_lasting_suspicion_of_a_peer_that_never_wrote_and_one_without_an_event_have_no_cause():
     assert not explain(POLL, ms=500)
     assert not causes(play(POLL, beat(100)), STRONG_ACCURACY, 200, "n1", "n2")
+
+
+def test_polling_monitor_is_not_credited_with_what_others_heard_or_what_came_too_late():
+    others = [beat(150, "n2", "n3", Ping("n1")), beat(200)]
+    (cause,) = explain(POLL, beat(100), *others)
+    assert cause.text.startswith("n1 had heard nothing from n2 for 100ms; the next message")
+
+
+def test_heartbeat_that_is_sent_right_after_the_last_one_belongs_to_the_gap():
+    loss = fault("message", FROM_N2, 0, does="drop", skip=1)
+    (cause,) = explain(*MONITOR, beat(100), beat(100), faults=[loss])
+    assert cause.reason == "dropped"
+
+
+def test_news_that_a_peer_sends_right_after_its_heartbeat_may_be_relayed():
+    assert not explain(POLL, beat(100), beat(100, dst="n3"), beat(150, "n3"))
+
+
+def test_heartbeat_that_is_ignored_right_after_the_last_one_belongs_to_the_gap():
+    (cause,) = explain(*MONITOR, at(99, "n2", Send("n1", Ping()), Send("n1", Ping("stale"))))
+    assert cause.reason == "received"
+
+
+def test_message_that_renews_the_timer_is_news_whatever_else_its_step_does():
+    reply = on("n1", Ping(), Trust("n2"))
+    (cause,) = explain(*MONITOR, reply, beat(100, "n3"))
+    assert "no news of n2" in cause.text
+
+
+def test_overtaken_heartbeat_is_no_news_for_others():
+    delay = fault("message", FROM_N2, 0, does="delay", by="50ms")
+    assert explain(POLL, beat(50), beat(60), beat(150, "n3"), faults=[delay])

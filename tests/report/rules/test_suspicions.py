@@ -3,8 +3,9 @@
 import pytest
 
 import splitbrain as sb
-from splitbrain.report.run_timeline import partitions, stored_timeline
+from splitbrain.report.run_timeline import partitions, read_facts, stored_timeline
 from splitbrain.report.run_timeline.record import record_run
+from splitbrain.report.run_timeline.suspicions import find_detectors, pair_records
 from tests.report.rules.scripts import (
     Ping,
     Pong,
@@ -341,3 +342,78 @@ def test_returns_of_trust_and_cleanups_are_the_first_suspicions_to_be_left_out()
         "100 n2 crashes, down for 200ms",
         "200 n1 suspects n2, who is down",
     ]
+
+
+@pytest.mark.parametrize(
+    ("listed", "expected"),
+    [(["hasty", "idle"], ("hasty", "idle")), (["other", "idle"], ()), (["hasty"], ())],
+)
+def test_scenario_adds_the_detectors_that_never_suspect_if_it_lists_the_others(listed, expected):
+    record = record_run(play(HASTY))
+    record.scenario = {"parameters": {"detectors": dict.fromkeys(listed)}}
+    assert find_detectors(record) == expected
+
+
+def test_detectors_keep_the_order_of_the_scenario():
+    record = record_run(play(HASTY, CALM))
+    record.scenario = {"parameters": {"detectors": {"calm": {}, "hasty": {}}}}
+    assert find_detectors(record) == ("calm", "hasty")
+
+
+def test_totals_need_the_whole_run():
+    run = play(HASTY, CALM)
+    assert len(page(run, "detector")) == 2
+    assert page(run, "detector", is_over=False) == []
+    facts = read_facts(record_run(run), until_us=run.end_us)  # a violation at the very end
+    assert "detector" not in [fact.kind for fact in facts]
+
+
+def test_initial_suspicions_that_ended_have_their_own_clause():
+    steps = [at(0, node, Suspect("n2")) for node in ("n1", "n3")]
+    run = play(*steps, faults=[fault("crash", "n3", 1000)])
+    assert lines(run, "suspicion") == [
+        "0 n3 suspects n2 from startup for 1s; n1 suspects n2 from startup until the end"
+    ]
+    assert page(run, "suspicion") == []
+
+
+def test_absence_begins_with_the_first_of_two_leaves():
+    calls = [call(100, "n1", "Leave"), call(120, "n1", "Leave"), call(150, "n1", "Join")]
+    record = record_run(play(at(110, "n1", Suspect("n2")), workload=calls))
+    record.is_bundled = True
+    assert "suspicion" not in [entry.kind for entry in stored_timeline(record, None).entries]
+
+
+def test_single_mistake_is_not_called_repeated():
+    assert suspicions(SUSPECTS, metrics=["qos"]) == ["200 n1 wrongly suspects n2"]
+
+
+def test_totals_count_each_suspicion_that_trust_ended_but_none_of_a_node_itself():
+    again = [at(250, "n1", Trust("n2", "hasty")), at(260, "n1", Suspect("n2", "hasty"))]
+    run = play(HASTY, *again, CALM, at(400, "n1", Suspect("n1", "calm")))
+    assert lines(run, "detector") == ["1000 hasty makes 2 mistakes", "1000 calm makes 1 mistake"]
+
+
+@pytest.mark.parametrize(
+    ("monitors", "expected"),
+    [(1, "a false suspicion of n2"), (2, "false suspicions of n2"), (3, "false suspicions of n2")],
+)
+def test_mistakes_of_monitors_with_long_names_are_not_counted_beside_the_table(monitors, expected):
+    names = [letter * 62 for letter in "abc"[:monitors]]
+    run = play(
+        *(at(200, name, Suspect("n2")) for name in names), nodes=[*names, "n2"], metrics=["qos"]
+    )
+    assert lines(run) == [f"200 {expected}"]
+
+
+def test_initial_suspicion_does_not_end_when_the_peer_crashes():
+    assert suspicions(at(0, "n1", Suspect("n2")), faults=[fault("crash", "n2", 100)]) == [
+        "0 n1 suspects n2 from startup until the end"
+    ]
+
+
+def test_pair_has_booted_once_both_nodes_have_booted_for_the_first_time():
+    record = record_run(play(SUSPECTS))
+    record.boots["n2"] = (50_000, 900_000)
+    (pair,) = pair_records(record)
+    assert (pair.start_us, pair.booted_us) == (0, 50_000)

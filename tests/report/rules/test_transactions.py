@@ -3,8 +3,10 @@
 import pytest
 
 import splitbrain as sb
-from splitbrain.report.run_timeline import stored_timeline
+from splitbrain.report.diagnosis.violations import explain_refusals
+from splitbrain.report.run_timeline import read_facts, stored_timeline
 from splitbrain.report.run_timeline.record import record_run
+from splitbrain.report.trace_index import LazyEvents
 from tests.report.rules.scripts import (
     Began,
     Counted,
@@ -158,7 +160,7 @@ def test_prompt_participant_of_another_transaction_is_not_named():
     assert not [line for line in page(run) if "learns that" in line]
 
 
-INQUIRY = at(300, "n2", Send("n1", Ping()))
+INQUIRY = at(300, "n2", Send("n1", Ping()), SetTimer(Timeout(), 900))
 RESOLUTION = at(510, "n2", ABORT)  # n2 is in doubt from 110 ms, so halfway is at 310 ms
 
 
@@ -438,3 +440,61 @@ def test_transaction_that_cannot_begin_is_named_by_its_call_if_the_others_have_o
     assert outcomes(on("n1", Put, Began("T", ())), workload=workload, faults=faults) == [
         "300 Put(1, ok) does not begin: n1 is down"
     ]
+
+
+def test_short_doubt_that_the_end_of_the_run_cuts_off_is_not_notable():
+    late = [at(980, "n1", Began("T", ("n2",))), at(990, "n2", Voted("T", True))]
+    assert doubts(*late) == []
+
+
+def test_page_has_no_doubt_that_ends_in_the_step_that_begins_it():
+    assert page(play(BEGIN, at(110, "n2", Voted("T", True), COMMIT)), "doubt") == []
+
+
+def test_blocked_participant_is_not_among_the_prompt_ones():
+    steps = [N2_YES, N3_YES, at(120, "n1", COMMIT), at(121, "n3", COMMIT), at(500, "n2", COMMIT)]
+    run = play(BEGIN, *steps)
+    assert lines(run)[1] == "121 n3 learns that T committed"
+    assert [line[:3] for line in lines(run, max_lines=2)] == ["120", "500"]
+
+
+@pytest.mark.parametrize(("until_us", "at_us"), [(139_999, 120_000), (140_000, 140_000)])
+def test_commit_is_dated_at_its_fsync_only_if_the_timeline_gets_that_far(until_us, at_us):
+    decision = at(120, "n1", COMMIT, Send("n2", Ping()), term=1)
+    record = record_run(play(BEGIN, decision, protocol=Server, disk={"sync": "20ms"}))
+    assert [fact.at_us for fact in read_facts(record, until_us=until_us)] == [at_us]
+
+
+def test_timer_of_a_watched_script_is_no_reason():
+    record = record_run(play(BEGIN, at(200, "n2", ABORT)))
+    record.untraced.needs_began = False
+    assert stored_timeline(record, None).entries[-1].text == "T aborts"
+
+
+def test_no_votes_that_commits_ignore_are_counted_as_conflicts():
+    steps = [step for tx in "ABCDE" for step in decided(tx, True)]
+    votes = at(150, "n3", *(Voted(tx, False) for tx in "ABCDE"))
+    assert lines(play(*steps, votes), max_lines=2)[0] == (
+        "150 n3 votes no on A; 4 more such conflicts"
+    )
+
+
+def test_outcome_with_a_long_name_is_not_counted():
+    assert outcomes(*decided("a" * 80, True)) == [f"200 {'a' * 80} commits"]
+
+
+def test_transaction_that_cannot_begin_has_its_number_and_one_no_voter_no_place():
+    workload = [transact("10ms", "n1", "n2/x"), transact("100ms", "n1", "n2/z")]
+    run = run_commit(
+        *workload, transact("110ms", "n4", "n2/x"), faults=[{"at": "25ms", "crash": "n1"}]
+    )
+    assert "100 T2 does not begin: n1 is down" in lines(run)
+    assert "120 T3 aborts: n2 votes no, because T1 holds the lock on n2/x" in lines(run)
+
+
+def test_explanation_names_the_holder_of_a_lock_as_the_timeline_does():
+    workload = [transact("10ms", "n1", "n2/x"), transact("100ms", "n4", "n2/x")]
+    run = run_commit(*workload, faults=[{"at": "25ms", "crash": "n1"}])
+    events = LazyEvents(run.cluster.recorder)
+    (cause,) = explain_refusals(run, events, [*range(len(events))])
+    assert cause.text == "n2 votes no at 0.110s: T1 holds the lock on n2/x"

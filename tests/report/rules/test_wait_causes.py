@@ -5,9 +5,11 @@ from types import SimpleNamespace
 import pytest
 
 import splitbrain as sb
-from splitbrain.report.diagnosis.silence import Sent, mentions
+from splitbrain.report.diagnosis.silence import Past, Sent, mentions
+from splitbrain.report.diagnosis.waits import Wait, explain_wait
+from splitbrain.report.trace_index import LazyEvents
 from splitbrain.scenarios.checks.leadership import ONE_LEADER
-from splitbrain.sim.check.commit import AC5
+from splitbrain.sim.check.commit import AC1, AC5
 from splitbrain.sim.check.gossip import DELIVERY
 from splitbrain.sim.check.liveness import PROGRESS
 from tests.report.rules.scripts import (
@@ -29,6 +31,7 @@ from tests.report.rules.scripts import (
     on,
     play,
 )
+from tests.report.rules.traces import event, trace_of
 
 pytestmark = pytest.mark.moderate
 
@@ -405,3 +408,62 @@ def test_missing_votes_are_no_cause_while_a_node_leads_or_if_no_roles_are_known(
     assert leaderless(N1_STANDS, *leads, down=(), faults=loss) == []
     without_roles = at(100, "n1", Send("n2", RequestVote(1)), Send("n3", RequestVote(1)))
     assert leaderless(without_roles, down=(), faults=loss) == []
+
+
+def test_server_that_never_got_the_request_has_not_relayed_it():
+    steps = [send(200, "n1", "n2")]
+    assert unanswered(*steps, faults=[fault("link", "c1", 0, loss="100%")]) == [
+        f"c1 waits for n1, which is up; {LAST} Request from c1, was dropped at 0.100s (loss)"
+    ]
+
+
+def test_server_may_have_relayed_the_first_of_several_requests():
+    client = {"timeout": "200ms", "deadline": "5s"}
+    (note,) = unanswered(send(150, "n1", "n2"), client=client)
+    assert note.startswith("c1 waits for n1, which is up; it has sent c1 nothing")
+
+
+def test_proved_cause_is_preferred_to_a_missing_majority_that_may_not_matter():
+    assert unanswered(nodes=3, faults=[fault("crash", ["n1", "n2"], 50)]) == [
+        "Cause: c1 waits for n1, which has been down since 0.050s"
+    ]
+
+
+def test_message_that_names_the_uninformed_node_is_not_one_to_it():
+    assert uninformed(at(100, "n1", Learned("news")), send(200, "n1", "n2", Ping("n3"))) == [
+        NEVER_TOLD
+    ]
+
+
+def test_other_rule_and_untraced_run_have_no_cause():
+    assert not causes(play(BEGIN, N2_YES, faults=[N1_DOWN]), AC1, 500, "n2", keys=("T",))
+    learned = play(at(100, "n1", Learned("news")), trace=False)
+    assert not causes(learned, DELIVERY, 500, "n3", values=("news",))
+
+
+def test_node_that_leads_from_the_last_event_on_is_a_leader():
+    steps = [at(10, "n2", role="leader"), N1_STANDS, at(500, "n2", role="follower")]
+    assert len(leaderless(*steps, down=(), faults=[fault("link", "n1", 0, loss="100%")])) == 2
+
+
+@pytest.mark.parametrize(
+    ("value", "reason"),
+    [
+        ({"$": "Tcp"}, "it has sent n2 nothing since"),
+        ({"$": "TcpControl", "kind": "ack"}, f"{LAST} TCP ack from n2"),
+    ],
+)
+def test_segment_without_data_asks_nothing_of_the_peer(value, reason):
+    trace = trace_of(
+        event(10, "n2", effects=[{"send": "n1", "value": value}]),
+        event(11, "n1", "message", cause=0, index=0, src="n2", value=value),
+    )
+    wait = Wait("n2", "n1", "n2 waits for n1", since_us=0, answerable_us=None, occasion="")
+    cause = explain_wait(Past(LazyEvents(trace), 500_000, {}), wait)
+    assert cause.text.startswith(f"n2 waits for n1, which is up; {reason}")
+
+
+def test_server_whose_answer_is_on_its_way_has_not_fallen_silent():
+    answer = on("n1", sb.Request, Send("c1", Ping()), Send("n2", Ping()))
+    (note,) = unanswered(answer, faults=[fault("hold", {"from": "n1", "to": "c1"}, 0, both=False)])
+    assert note.endswith("Ping from n1, was sent at 0.101s and not yet handled")

@@ -2,6 +2,7 @@
 
 import pytest
 
+from splitbrain.protocols.contract import kind_of
 from splitbrain.report.run_timeline import narration, summarize
 from splitbrain.report.run_timeline.facts import (
     Fact,
@@ -103,6 +104,7 @@ def test_brief_value_has_three_levels_and_no_unset_fields_at_its_end(data, expec
         ({"$": "Empty"}, "Empty"),
         (["a,b", " ", "c"], "“a,b”, “ ”, c"),
         ("a,b", "a,b"),
+        (" ", "“ ”"),
         ([], "[]"),
         ({}, "{}"),
     ],
@@ -113,8 +115,8 @@ def test_result_keeps_its_brackets_for_three_levels(data, expected):
 
 def test_values_that_read_alike_are_numbered():
     assert distinct_names([1, "1", (1,), "1 (2)"]) == ["1", "1 (2)", "1 (3)", "1 (2) (2)"]
-    assert distinct_names([revive({"k": 1}), Configuration(("n1",))]) == [
-        '{"k": 1}',
+    assert distinct_names([revive({"é": 1}), Configuration(("n1",))]) == [
+        '{"é": 1}',
         "Configuration(n1)",
     ]
 
@@ -125,6 +127,7 @@ def test_revived_value_compares_by_its_data_and_takes_the_names_of_its_contract(
     revived = revive(data, {"Doubt": {"kind": "Suspect", "fields": fields}})
     assert (revived.peer, revived.detector, as_data(revived)) == ("n2", "d", data)
     assert not hasattr(revived, "level")
+    assert kind_of(revived) == "Suspect"
     assert revived == revive(data)
     assert revived not in (data, revive(data | {"whom": "n3"}))
 
@@ -211,3 +214,58 @@ def test_page_keeps_a_period_that_still_lasts_apart_from_those_that_ended():
         "3 n1 wrongly suspects n2 for 1ms; n1 wrongly suspects n2",
         "4 n1 wrongly suspects n2 for 1ms (2 times)",
     ]
+
+
+def test_lines_that_fit_once_minor_facts_are_dropped_keep_their_periods():
+    facts = [Fact(at_us, "fault", joined, key=at_us) for at_us in (10, 20, 30)]
+    assert layout([*facts, Fact(40, "leader", str, is_minor=True)], 3) == [[10], [20], [30]]
+
+
+def test_joined_periods_begin_only_at_faults_and_merge_all_their_facts():
+    facts = [
+        Fact(5, "leader", str),
+        *(Fact(at_us, "fault", joined, key=at_us) for at_us in (10, 20)),
+    ]
+    facts += [Fact(25, "leader", str), Fact(30, "fault", joined, key=30)]
+    assert layout(facts, 4) == [[5], [10], [20, 30], [25]]
+
+
+def test_detector_that_keeps_its_line_is_not_counted_as_a_topic_too():
+    facts = [Fact(at_us, "leader", joined, key=at_us) for at_us in (1, 2)]
+    assert layout([*facts, Fact(3, "detector", str)], 3) == [[1], [2], [3]]
+
+
+def test_times_are_aligned_on_the_right():
+    entries = (Entry(0, 0, "fault", "a"), Entry(1000, 2000, "repair", "b"))
+    assert str(Timeline(entries)) == "        0.000s ! a\n  0.001–0.002s + b"
+    assert str(Timeline()) == ""
+
+
+def test_open_and_ended_periods_share_a_clause_if_two_do_not_fit():
+    steps = [at(100, "n1", Suspect("n2"), Suspect("n3")), at(100, "n2", Suspect("n3"))]
+    assert lines(play(*steps, at(200, "n2", Trust("n3")))) == [
+        "100 n2 wrongly suspects n3 for 100ms; n1 wrongly suspects n2, n3 until the end"
+    ]
+    assert lines(play(*steps, at(100, "n3", Suspect("n1")), at(200, "n2", Trust("n3")))) == [
+        "100 4 false suspicions of n1–n3 by n1–n3, each for 100ms, or until the end"
+    ]
+
+
+@pytest.mark.parametrize(("elections", "count"), [(2, 2), (3, 1)])
+def test_page_merges_lines_beyond_its_limit(monkeypatch, elections, count):
+    monkeypatch.setattr(narration, "MAX_LINES", 2)
+    run = play(*(at(term, "n1", BecameLeader(term)) for term in range(1, elections + 1)))
+    assert len(narration.narrate(record_run(run))) == count
+
+
+def test_result_that_no_trace_could_hold_is_left_out():
+    assert format_result(object()) == ""
+
+
+def test_page_does_not_foretell_the_end_of_a_fault_that_has_lost_its_repair_line():
+    fault = Fact(0, "fault", joined, text="n1 crashes", ending=", down for 1s", is_ongoing=True)
+    assert joined([fault]) == "n1 crashes"
+
+
+def test_long_result_keeps_enough_items_to_fill_its_line():
+    assert format_result((0,) * 1000) == "0, " * 20 + "…"
