@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -45,6 +46,12 @@ def test_only_operations_that_reached_their_node_are_plotted(trace: bool) -> Non
     result = ran(scenario, trace=trace)
     assert [one.outcome.value for one in result.history] == ["n1 is down"] * 3
     assert [one.invoked_us for one in view(result).operations] == [500_000, 2_500_000]
+
+
+def test_outages_have_the_threshold_of_a_scenario_that_was_edited_in_python() -> None:
+    result = ran({"protocol": "tests.views.plots.refuser:Refuser", "nodes": 1, "duration": "1s"})
+    edited = replace(result, scenario=replace(result.scenario, unavailable_after_us=123_000))
+    assert view(edited).outages.threshold_us == 123_000
 
 
 def test_thresholds_are_on_the_scale_of_each_detector(run: RunResult) -> None:

@@ -53,6 +53,7 @@ class RunSource:
     Attributes:
         observations: Unlike the record's, these include routine ones, such as suspicion levels.
         lifecycle: Unlike the record's, this includes the changes of clocks and disks.
+        unavailable_after_us: Unlike the record's, this follows a `Scenario` edited in Python.
         checks: The results of the checks, as JSON data.
         fault_events: A stored trace's fault and lifecycle events. Only they show the faults of a
             stateful test, which has no plan.
@@ -67,6 +68,7 @@ class RunSource:
     observations: tuple[TraceObservation, ...]
     lifecycle: tuple[tuple[int, str, str], ...]
     operations: tuple[ClientOperation, ...]
+    unavailable_after_us: int | None
     thresholds: Mapping[str, float]
     accrual_detectors: Mapping[str, Estimator]
     recorded: Callable[[], Sequence[Event]]
@@ -112,6 +114,7 @@ def read_from_memory(run: RunResult) -> RunSource:
         ),
         lifecycle=tuple(cluster.lifecycle),
         operations=tuple(to_client_operations(handled, cluster.lifecycle)),
+        unavailable_after_us=run.scenario.unavailable_after_us,
         thresholds=estimator_thresholds(detectors),
         accrual_detectors=_accrual_detectors(detectors, recorder.next_id) if recorder else {},
         recorded=tuple if recorder is None else RecordedEvents(recorder),
@@ -190,6 +193,7 @@ def read_from_trace(path: Path) -> RunSource:
             (e["t"], e["node"], e["kind"]) for e in happened if e["kind"] in LIFECYCLE_KINDS
         ),
         operations=operations,
+        unavailable_after_us=record.unavailable_after_us,
         thresholds=thresholds,
         accrual_detectors=_accrual_detectors(detectors, len(trace.events)),
         recorded=lambda: trace.events,
