@@ -454,16 +454,44 @@ def test_watched_log_with_new_entries_was_not_emptied_by_a_snapshot():
     ]
 
 
-def test_late_copy_that_a_crash_undoes_is_not_listed():
+@pytest.mark.parametrize("end", [{}, {"until": "150ms"}], ids=["still down", "restarted"])
+def test_copy_that_a_crash_undoes_is_neither_listed_nor_counted(end):
     found = overwrites(
         at(10, "n1", term=3, log=log(1)),
         at(100, "n2", src="n1", term=3, log=log(1)),
         at(200, "n1", src="n3", term=4, log=log(2)),
         disk={"sync": "20ms"},
+        faults=[{"at": "110ms", "crash": "n2", **end}],
+    )
+    assert found == ["200 n3 overwrites entry 1 of term 1 at n1 (uncommitted)"]
+
+
+def test_copy_that_a_node_stores_again_after_its_restart_counts():
+    found = overwrites(
+        at(10, "n1", term=3, log=log(1)),
+        at(100, "n2", src="n1", term=3, log=log(1)),
+        at(160, "n2", src="n1", term=3, log=log(1)),
+        at(200, "n1", src="n3", term=4, log=log(2)),
+        disk={"sync": "20ms"},
+        faults=[{"at": "110ms", "until": "150ms", "crash": "n2"}],
+    )
+    assert found == [
+        "160 n1 copies entry 1 to a majority, but in term 3 cannot commit an entry of term 1",
+        "200 n3 overwrites entry 1 of term 1 at n1 (uncommitted, but on 2 of 3 nodes)",
+    ]
+
+
+def test_copy_that_a_crash_undoes_completes_no_later_majority():
+    found = overwrites(
+        at(10, "n1", term=3, log=log(1)),
+        at(100, "n2", src="n1", term=3, log=log(1)),
+        at(150, "n3", src="n1", term=3, log=log(1)),
+        at(200, "n1", src="n4", term=4, log=log(2)),
+        nodes=5,
+        disk={"sync": "20ms"},
         faults=[{"at": "110ms", "crash": "n2"}],
     )
-    (line,) = found
-    assert line.startswith("200 n3 overwrites entry 1")
+    assert found == ["200 n4 overwrites entry 1 of term 1 at n1 (uncommitted)"]
 
 
 def test_sliced_tuple_does_not_count_as_a_copy():

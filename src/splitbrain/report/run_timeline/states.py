@@ -232,6 +232,8 @@ class _Reader:
         self._committed: dict[int, dict[int, Commit]] = defaultdict(dict)
         self._unread: set[str] = set()  # watched nodes with no sign of a reading since their boot
         self._sliced: set[str] = set()  # nodes whose log indexes are unknown; see `States`
+        # From a node's first undone step until its restart: the terms in its log before that step.
+        self._stored_terms: dict[str, dict[int, int]] = {}
 
     def add(self, node: str, step: _Step) -> None:
         log_step = step  # for a watched log, the step as if it were the leader's message
@@ -239,10 +241,19 @@ class _Reader:
             self._note_compacted_commits(node, step.delta)
             log_step = self._as_message_from_leader(node, step, step.delta)
             self._note_own_removal(node, log_step)
+        self._note_stored_log(node, step)
         self._apply(node, log_step)
         self._note_log_range(node, log_step)
         self._note_role(node, log_step, cause=step)
         self._note_commit_index(node, step.t)
+
+    def _note_stored_log(self, node: str, step: _Step) -> None:
+        """Set a log aside before a step that a crash undoes, as `read_log_terms` does."""
+        if UP_AFTER.get(step.kind):
+            self._stored_terms.pop(node, None)
+        is_undone = step.id in self._undone_steps and node not in self._watched
+        if is_undone and node not in self._stored_terms:
+            self._stored_terms[node] = _log_terms(self._replay, node)
 
     def _apply(self, node: str, step: _Step) -> None:
         """Apply a step to the replay, and note what a message has done to the node's log."""
@@ -352,7 +363,7 @@ class _Reader:
         if term is None or term >= current_term or step.id in self._undone_steps:
             return
         servers = self._servers_with(node)
-        copies = sum(self._term_at(server, index) == term for server in servers)
+        copies = sum(self._has_copy(server, index, term) for server in servers)
         majority = len(servers) // 2 + 1
         if copies == majority:
             late_copy = LateCopy(step.t, step.src or "", current_term)
@@ -362,6 +373,12 @@ class _Reader:
         """Return the nodes of a node's group, including itself."""
         own_group = self._groups[node]
         return [server for server, group in self._groups.items() if group == own_group]
+
+    def _has_copy(self, node: str, index: int, term: int) -> bool:
+        """Return whether a node has an entry, leaving out the steps that a crash undoes."""
+        if node in self._stored_terms and node not in self._sliced:
+            return self._stored_terms[node].get(index) == term
+        return self._term_at(node, index) == term
 
     def _term_at(self, node: str, index: int) -> int | None:
         first, entries = _entries_of(self._replay.fields(node).get("log"))
@@ -415,7 +432,7 @@ class _Reader:
                 is_emptied=is_watched and not new and start <= kept_from,
             )
             is_committed = self._is_committed(node, index, removal)
-            copies = sum(self._term_at(other, index) == term for other in servers)
+            copies = sum(self._has_copy(server, index, term) for server in servers)
             overwrites.append(
                 Overwrite(step.t, node, step.src, index, term, is_committed, copies, len(servers))
             )
