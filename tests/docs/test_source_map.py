@@ -82,7 +82,7 @@ def test_readme_of_a_front_end_links_every_module_and_folder(package: str) -> No
     assert modules_and_folders(folder) - linked_paths(folder) == set()
 
 
-@pytest.mark.parametrize("package", ["", "report", "search", "views"])
+@pytest.mark.parametrize("package", ["", "report", "search", "views", "classroom"])
 def test_names_are_defined_in_the_file_that_a_front_ends_readme_links(package: str) -> None:
     folder = FRONT_ENDS / package
     mentions = NAMES_IN_FILE.findall((folder / "README.md").read_text(encoding="utf-8"))
@@ -90,7 +90,8 @@ def test_names_are_defined_in_the_file_that_a_front_ends_readme_links(package: s
     for first, second, path in mentions:
         source = (folder / path).read_text(encoding="utf-8")
         for name in filter(None, (first, second)):
-            assert re.search(rf"\b(def|class) {name}\b", source), (path, name)
+            definition = rf"\b(def|class) {name}\b|\n{name}(:| =) "
+            assert re.search(definition, source), (path, name)
 
 
 def test_report_readme_links_every_module_that_yields_facts_of_the_timeline() -> None:
