@@ -4,10 +4,11 @@ from dataclasses import replace
 
 import pytest
 
+import splitbrain as sb
 from splitbrain.report.run_timeline import fault_words, read_facts, stored_timeline, summarize
 from splitbrain.report.run_timeline.record import record_run
 from splitbrain.sim.faults.describe import FULL_DISK_CRASH
-from splitbrain.sim.faults.faults import Reset, node_targets
+from splitbrain.sim.faults.faults import Link, Reset, node_targets
 from splitbrain.sim.faults.targets import TRIGGER
 from splitbrain.sim.faults.usage import Usage
 from tests.report.rules.scripts import (
@@ -119,6 +120,7 @@ def test_crash_of_another_node_than_the_one_that_took_the_step_comes_first():
         ({"partition": {"from": "n1", "to": "all"}}, "nothing gets from n1 to n2, n3"),
         ({"fire": "n1", "type": "Timeout"}, "n1 times out early (Timeout)"),
         ({"fire": ["n1", "n2"], "type": "Timeout"}, "n1, n2 time out early (Timeout)"),
+        ({"fire": "n3", "type": "Timeout"}, "the next Timeout timer of n3 goes off early"),
         ({"fire": "n1"}, "the next timer of n1 goes off early"),
         (
             {"fire": "n1", "type": "Due", "skip": 1},
@@ -459,6 +461,10 @@ def test_faults_that_stop_no_node_are_counted_once_however_many_they_hit():
             {"disk": "n1", "fault": "slow", "delay": "1500ms"},
             "the disk of n1 takes 1.5s more for each sync",
         ),
+        (
+            {"disk": "n1", "fault": "slow", "delay": "2m"},
+            "the disk of n1 takes 120s more for each sync",
+        ),
     ],
 )
 def test_words_of_a_fault_say_what_it_really_did(fault, words):
@@ -517,3 +523,110 @@ def test_full_disk_says_whether_a_write_fails_or_crashes_its_node():
     assert fault_words(record) == {0: f"the disk of n1 is full{FULL_DISK_CRASH}"}
     record.usage = [replace(record.usage[0], has_failed_write=True)]
     assert "ENOSPC" in fault_words(record)[0]
+
+
+def test_restart_precedes_all_that_the_node_reports_as_it_boots():
+    boot = at(200, "n1", BecameLeader(1), Learned("a"))
+    assert lines(play(boot, faults=[crash("n1", 100, 100)]))[:3] == [
+        "100 n1 crashes",
+        "200 n1 restarts",
+        "200 n1 leads term 1",
+    ]
+
+
+def test_instant_restart_precedes_what_the_node_reports_as_it_boots():
+    run = play(at(200, "n1", Learned("a")), faults=[{"at": "200ms", "restart": "n1"}])
+    assert [entry.kind for entry in run.timeline.entries] == ["fault", "repair", "spread"]
+
+
+def test_crash_right_after_a_pause_interrupts_no_step():
+    faults = [{"at": "200ms", "pause": "n1"}, crash("n1", 200)]
+    assert lines(play(at(200, "n3", BecameLeader(1)), faults=faults)) == [
+        "200 n1 pauses",
+        "200 n1 crashes",
+        "200 n3 leads term 1",
+    ]
+
+
+def test_words_of_a_crash_name_its_targets_if_all_were_already_down():
+    run = play(faults=[crash("n1", 50), crash("n1", 100)])
+    assert fault_words(record_run(run))[1] == "n1 crashes"
+
+
+def test_words_of_a_crash_at_the_very_end_name_the_node_that_it_stopped():
+    run = play(faults=[crash("n2", 50), crash(["n1", "n2"], 1000)])
+    assert fault_words(record_run(run))[1] == "n1 crashes"
+
+
+def test_fault_that_is_due_after_a_run_was_cut_short_has_no_words():
+    run = replace(play(faults=[crash("n1", 500)]), end_us=499_999, known={})
+    assert fault_words(record_run(run)) == {}
+
+
+def test_partition_that_cuts_no_link_keeps_the_words_of_the_plan():
+    cut = {"at": "100ms", "partition": [["leader", "n2", "n3"]]}
+    run = play(at(10, "n1", role="leader"), protocol=Server, faults=[cut])
+    words = fault_words(record_run(run))[0]
+    assert words == "the network is split: the leader, n2, n3 | the others"
+
+
+@pytest.mark.parametrize(
+    ("src", "dst", "ends"),
+    [
+        ((TRIGGER,), node_targets(["n2"]), "that node and n2"),
+        (node_targets(["n1"]), (TRIGGER,), "n1 and that node"),
+    ],
+)
+def test_reset_keeps_the_words_of_the_plan_if_no_result_names_its_trigger(src, dst, ends):
+    record = record_of()
+    record.usage = [Usage(0, Reset(at_us=10, src=src, dst=dst), touched=1)]
+    assert fault_words(record) == {0: f"the connections between {ends} are reset"}
+
+
+def test_crashes_are_not_folded_with_another_fault_of_their_node():
+    clock_step = {"at": "200ms", "clock_step": "n1", "by": "1ms"}
+    run = play(faults=[repeated(3, crash="n1") | {"for": "60ms"}, clock_step])
+    assert lines(run, max_lines=2) == [
+        "100–300 n1 crashes for 60ms, every 100ms (3 times)",
+        "200 the clock of n1 jumps 1ms ahead",
+    ]
+
+
+def test_crash_that_belongs_to_two_series_is_counted_only_in_the_first():
+    restarts = repeated(3, restart="n1") | {"for": "60ms"}
+    crashes = repeated(3, crash="n1") | {"at": "300ms", "for": "60ms"}
+    assert lines(play(faults=[restarts, crashes]), "fault", max_lines=5) == [
+        "100–300 n1 crashes for 60ms, every 100ms (3 times)",
+        "400 n1 crashes",
+        "500 n1 crashes",
+    ]
+
+
+def test_series_is_not_folded_if_a_repetition_in_its_middle_had_no_effect():
+    pings = [at(ms, "n1", Send("n2", Ping())) for ms in (110, 210, 410)]
+    run = play(*pings, faults=[repeated(4, partition=[["n1"]]) | {"for": "60ms"}])
+    assert lines(run, max_lines=1) == ["100–400 3 partitions"]
+
+
+@sb.message
+class Command:
+    kind: str
+
+
+def test_message_with_a_field_that_reads_like_a_drop_is_no_loss():
+    steps = [at(200, "n1", Send("n2", Ping())), at(300, "n1", Send("n3", Ping(Command("drop"))))]
+    assert losses(*steps) == ["Ping from n1 to n2 is lost"]
+
+
+def test_loss_is_named_if_a_message_fault_accounts_for_only_some_of_its_copies():
+    broadcast = at(200, "n1", Send("n2", Ping()), Send("n3", Ping()))
+    drop = {"at": "200ms", "message": {"from": "n1", "to": "n3"}, "does": "drop"}
+    assert losses(broadcast, faults=[LOSS, drop]) == ["Ping from n1 to n2, n3 is lost"]
+
+
+def test_loss_is_named_although_the_trace_lacks_the_step_that_sent_the_message():
+    drop = event(200, "n2", "drop", src="n1", value={"$": "Ping"}, reason="loss (fault (0))")
+    record = record_of(drop, scenario={"protocol": "raft"})
+    link = Link(at_us=0, src=node_targets(["n1"]), dst=node_targets(["n2"]), loss=1)
+    record.usage = [Usage(0, link, touched=1)]
+    assert stored_timeline(record, None).entries[-1].text == "Ping from n1 to n2 is lost"

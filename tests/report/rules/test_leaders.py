@@ -2,10 +2,12 @@
 
 import pytest
 
+import splitbrain as sb
 from splitbrain.report.run_timeline import stored_timeline
 from splitbrain.report.run_timeline.leaders import leader_facts
 from splitbrain.report.run_timeline.record import record_run
 from splitbrain.sim.check.elections import Leadership
+from tests.report.generated_runs import assert_stored_like_live
 from tests.report.rules.scripts import (
     Actor,
     BecameLeader,
@@ -323,3 +325,45 @@ def test_lost_step_is_a_step_down_only_if_it_gives_up_the_lead(lost):
         step, protocol=Server, disk={"sync": "20ms"}, faults=[{"at": "110ms", "crash": "n1"}]
     )
     assert record_run(run).states.undone_step_downs == []
+
+
+def test_step_down_at_the_instant_of_the_election_names_its_reason():
+    steps = [at(10, "n1", role="leader", term=1), at(10, "n1", src="n2", role="follower", term=2)]
+    assert lines(play(*steps, protocol=Server))[1] == "10 n1 steps down on seeing term 2 from n2"
+
+
+def test_leader_that_reports_two_terms_in_one_step_does_not_step_down():
+    run = play(at(10, "n1", BecameLeader(1), BecameLeader(2)))
+    assert lines(run) == ["10 n1 leads term 1", "10 n1 leads term 2"]
+
+
+def wins(term):
+    return [{"observe": {"$": "BecameLeader", "term": term}}]
+
+
+def test_role_that_is_never_leader_does_not_show_that_step_downs_are_reported():
+    first = event(10, "n1", delta={"role": "primary"}, effects=wins(1))
+    second = event(20, "n2", delta={"role": "primary"}, effects=wins(2))
+    assert stored_texts(first, second) == ["n1 leads term 1", "n2 leads term 2"]
+
+
+def test_roles_in_a_trace_supply_the_step_down_that_the_observations_lack():
+    election = N1_LEADS | {"effects": wins(1)}
+    step_down = event(20, "n1", delta={"role": "follower"})
+    assert stored_texts(election, step_down) == ["n1 leads term 1", "n1 steps down"]
+
+
+@sb.process(clock=True)
+class WithEpochs(Actor):
+    role: str = sb.volatile("follower")
+    epoch: int = sb.durable(0)
+
+    @property
+    def term(self):
+        return self.epoch
+
+
+def test_leader_has_its_term_although_the_trace_lacks_that_property():
+    run = play(at(10, "n1", role="leader", epoch=7), protocol=WithEpochs)
+    assert lines(run) == ["10 n1 leads term 7"]
+    assert_stored_like_live(run)

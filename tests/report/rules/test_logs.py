@@ -1,11 +1,14 @@
 """The rules that find overwritten entries and members that are far behind."""
 
+from dataclasses import replace
+
 import pytest
 
 import splitbrain as sb
 from splitbrain.report.run_timeline import stored_timeline
-from splitbrain.report.run_timeline.record import record_run
+from splitbrain.report.run_timeline.record import record_run, untraced_of
 from splitbrain.report.run_timeline.states import read_log_terms
+from splitbrain.sim.check.watched_logs import LogRecord, Reading
 from tests.report.rules.scripts import (
     Configuration,
     ConfigurationChanged,
@@ -568,3 +571,33 @@ def test_watched_log_that_a_delta_gives_in_full_is_no_truncation():
 def test_usual_delay_counts_each_commit_once():
     idle = [at(ms, "n2", term=ms) for ms in (400, 500, 600)]
     assert lags(*commit(10), *idle) == [BEHIND]
+
+
+def test_commit_index_is_noted_only_when_it_changes():
+    steps = [at(10, "n1", term=1), at(20, "n1", commit_index=3), at(30, "n1", term=2)]
+    assert record_run(play(*steps, protocol=Server)).states.commits == [(20_000, "n1", 3)]
+
+
+def test_empty_tuple_that_a_message_fills_was_not_sliced():
+    steps = [at(10, "n1", log=()), at(15, "n1", src="n2", log=(OLD,))]
+    steps += [at(19, "n2", Send("n1", Ping(NEW))), on("n1", Ping(NEW), log=(NEW,))]
+    assert overwrites(*steps) == ["20 n2 overwrites entry 1 of term 1 at n1 (uncommitted)"]
+
+
+def test_node_that_is_not_watched_has_obeyed_no_deposed_leader_within_one_step():
+    found = overwrites(
+        HOLDS,
+        at(15, "n3", term=4, log=log(1, 1, 4), commit_index=3),
+        at(20, "n1", src="n3", term=4, log=log(1)),
+    )
+    assert found == ["20 n3 overwrites entry 2 of term 1 at n1 (committed)"]
+
+
+def test_result_stores_the_removals_that_may_have_preceded_a_change_of_term(monkeypatch):
+    run = replace(play(), known={})
+    monkeypatch.setattr(type(run.scenario.kinds), "watched", {"log"})
+    run.cluster.get_or_create_shared_state(LogRecord).readings = [
+        Reading(10, "n1", event=0, log=log(1, 1), commit_index=0, term=1, leads=False),
+        Reading(20, "n1", event=1, log=log(1), commit_index=0, term=4, leads=False),
+    ]
+    assert untraced_of(run).early_removals == [(20, "n1", 1)]

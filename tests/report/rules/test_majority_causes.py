@@ -5,6 +5,8 @@ from types import SimpleNamespace
 import pytest
 
 import splitbrain as sb
+from splitbrain.protocols.consensus.raft.membership import ChangeMembership
+from splitbrain.report.diagnosis.majorities import blocks_messages
 from splitbrain.sim.check.liveness import PROGRESS
 from tests.report.rules.scripts import (
     Actor,
@@ -87,7 +89,13 @@ class WithVoters(Server):
     voters: tuple[str, ...] = ("n1", "n2")
 
 
-@pytest.mark.parametrize("protocol", [Actor, OnlyVotes, WithLearners, WithVoters])
+@sb.contract(voted_for=None)
+@sb.process(clock=True)
+class WithOtherVotes(Server):
+    """Its field ``voted_for`` is not that of Raft."""
+
+
+@pytest.mark.parametrize("protocol", [Actor, OnlyVotes, WithLearners, WithVoters, WithOtherVotes])
 def test_missing_majority_is_only_mentioned_without_rafts_fields_or_known_voters(protocol):
     assert explain(protocol=protocol, faults=TWO_DOWN) == [f"{NO_MAJORITY}n2, n3 were down"]
 
@@ -310,3 +318,89 @@ def test_configuration_of_a_node_that_is_no_server_does_not_count():
     }
     steps = [LEADS, uses(10, "n1", ALL), uses(10, "n4", ["n1"])]
     assert explain(*steps, faults=TWO_DOWN, **kinds) == [f"Cause: {NO_MAJORITY}n2, n3 were down"]
+
+
+BOTH_DOWN = f"{NO_MAJORITY}n2, n3 were down"
+
+
+@pytest.mark.parametrize(
+    ("others", "start"),
+    [(Actor, ""), (WithLearners, ""), (Reconfigurable, "Cause: ")],
+    ids=["no Raft", "learners", "configuration"],
+)
+def test_servers_of_two_kinds_need_a_majority_only_if_all_run_raft_and_vote(others, start):
+    kinds = {"protocol": {"a": Server, "b": others}, "nodes": {"a": 1, "b": 2}}
+    assert explain(faults=TWO_DOWN, **kinds) == [start + BOTH_DOWN]
+
+
+def test_voters_are_unknown_once_a_server_has_left_the_cluster():
+    workload = [call(100, "n1", takes=None)]
+    run = play(protocol=Server, workload=workload, faults=TWO_DOWN)
+    run.cluster.nodes.pop("n3", None)  # as `Cluster.leave` does
+    found = causes(run, PROGRESS, 500, "n1", operations=(SimpleNamespace(id=0),))
+    assert notes(found) == [START + BOTH_DOWN]
+
+
+@sb.operation
+class Edit:
+    changes: tuple[str, ...]
+
+
+@sb.process(clock=True)
+class Administered(Server):
+    @sb.on_operation(ChangeMembership, Edit)
+    def ignore(self, ctx, request, operation):
+        pass
+
+
+@sb.process(clock=True)
+class AdministeredWithConfiguration(Administered):
+    configuration: Configuration = sb.durable(Configuration(ALL))
+
+
+def request_changes(operation, *changes):
+    return {"at": "20ms", "node": "n1", "invoke": operation, "with": {"changes": list(changes)}}
+
+
+REMOVAL = request_changes("ChangeMembership", {"remove": "n3"})
+
+
+@pytest.mark.parametrize(
+    ("protocol", "request_", "expected"),
+    [
+        (Administered, REMOVAL, BOTH_DOWN),
+        (Administered, request_changes("Edit", "title"), f"Cause: {BOTH_DOWN}"),
+        (
+            AdministeredWithConfiguration,
+            REMOVAL,
+            "Cause: no majority of the voters in force (n1–n3) was up and connected:"
+            " n2, n3 were down",
+        ),
+    ],
+    ids=["voters unknown", "other changes", "voters known"],
+)
+def test_only_a_configuration_tells_who_votes_after_a_change_of_membership_was_requested(
+    protocol, request_, expected
+):
+    assert explain(calls=[request_], protocol=protocol, faults=TWO_DOWN) == [expected]
+
+
+def test_leader_at_the_end_of_the_run_is_that_of_a_call_that_fails_at_that_instant():
+    run = play(
+        LEADS,
+        *all_to_all(1000),
+        protocol=Server,
+        workload=[call(1000, "n1", takes=0, outcome="fail")],
+        faults=[fault("partition", {"from": ["n2", "n3"], "to": "n1"}, 50)],
+    )
+    (cause,) = causes(run, PROGRESS, 1000, "n1", operations=(SimpleNamespace(id=0),))
+    assert cause.reason == "deaf-leader"
+
+
+@pytest.mark.parametrize(
+    ("lasting", "blocks"),
+    [(fault("hold", "n1", 50), True), (fault("disk", "n1", 50, fault="torn"), False)],
+)
+def test_only_a_fault_of_the_network_blocks_messages(lasting, blocks):
+    (record,) = play(protocol=Server, faults=[lasting]).fault_records
+    assert blocks_messages(record, 500_000) is blocks

@@ -1,5 +1,8 @@
 """The rules that decide which operations and changes of membership are listed, and how."""
 
+from collections import namedtuple
+from dataclasses import replace
+
 import pytest
 
 from splitbrain.protocols.client import Outcome
@@ -168,6 +171,7 @@ WRITE = {"$": "Put", "key": "x", "value": 2}
         (WRITE | {"value": "v" * 60}, "ok", None, "Put at n1 succeeds"),
         ({"$": "Put", "value": 2}, "ok", None, "Put(2) at n1 succeeds"),
         ({"$": "Get", "key": "x"}, "ok", 2, "the read of x at n1 succeeds: 2"),
+        ({"$": "Get", "key": "x"}, "ok", "not-leader", "the read of x at n1 succeeds: not-leader"),
         ({"$": "Delete", "key": "x"}, "ok", None, "Delete(x) at n1 succeeds"),
         (WRITE, "fail", "full", "the write x=2 at n1 fails after 2ms: full"),
         (WRITE, "info", "deposed", "the write x=2 at n1 is not confirmed: deposed"),
@@ -282,3 +286,36 @@ def test_operations_that_complete_after_the_violation_are_kept_and_counted_as_pe
     facts = [fact for fact in read_facts(record, until_us=120_000) if fact.kind == "operation"]
     assert facts[0].describe(facts) == "12 operations: 12 pending"
     assert not any(fact.is_minor for fact in facts)
+
+
+def test_exit_of_a_program_is_no_fault_that_gives_an_outcome_its_latency():
+    run = play(workload=[call(100, "n1", takes=10)], faults=[{"at": "105ms", "crash": "n3"}])
+    record = record_run(run)
+    record.programs.exits[105_000, "n3"] = 0
+    assert [entry.text for entry in stored_timeline(record, None).entries] == [
+        "n3 exits with status 0",
+        "Put(10, ok) at n1 succeeds",
+    ]
+
+
+def open_write_of_pinned_client():
+    sends = [{"send": "n1", "value": 1}]
+    invocation = event(10, "c1", "operation", operation=0, value=WRITE, effects=sends)
+    return record_of(invocation, scenario={"traffic": {"pinned": True}})
+
+
+def test_page_shows_an_open_request_of_a_pinned_client_as_pending():
+    (line,) = narrate(open_write_of_pinned_client())
+    assert line["wordings"] == [(10_000, 10_000, "the write x=2 at n1 is pending")]
+
+
+def test_put_without_named_fields_in_the_trace_is_not_worded_as_a_write():
+    record = open_write_of_pinned_client()
+    pair = namedtuple("Put", ["key", "value"])("x", 2)
+    record.history = [replace(record.history[0], call=pair)]
+    (line,) = narrate(record)
+    assert line["wordings"] == [(10_000, 10_000, "Put at n1 is pending")]
+
+
+def test_call_that_no_trace_could_hold_is_named_by_its_class():
+    assert format_call(object()) == ("object", "object")

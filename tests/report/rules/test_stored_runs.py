@@ -201,6 +201,7 @@ def test_stored_violation_ends_a_rebuilt_timeline():
     [
         (None, "second is violated"),
         (Obligation("r", "u", kind="lost jobs", anomaly=True), "second is violated: lost jobs"),
+        (Obligation("r", "u", anomaly=True), "second is violated"),
         (Obligation("r", "u", kind="order"), "second (order) is violated"),
     ],
 )
@@ -315,3 +316,58 @@ def test_stored_run_knows_which_full_disk_failed_a_write():
     result = {"untraced": {"failed_writes": untraced_of(run).failed_writes}}
     stored = record_trace(list(run.cluster.recorder.lines()), run.end_us, result)
     assert stored.usage[0].has_failed_write
+
+
+def test_run_without_a_disk_stores_no_list_of_lost_steps():
+    assert untraced_of(play()).lost_steps is None
+    assert untraced_of(play(protocol=Server, disk={"sync": "1ms"})).lost_steps == []
+
+
+@pytest.mark.parametrize(("is_complete", "expected"), [(True, ["0 a1 runs `init`"]), (False, [])])
+def test_commands_are_not_listed_if_start_up_never_ended(is_complete, expected):
+    run = replace(play(), known={})
+    run.cluster.admin_nodes["a1"] = 0, "init"
+    run.cluster.startup.is_complete = is_complete
+    assert lines(run) == expected
+
+
+def test_stored_run_has_the_end_of_a_triggered_fault():
+    cut = {"at": "0s", "after": {"observes": "BecameLeader"}, "for": "50ms", "partition": [["n1"]]}
+    steps = [at(100, "n1", BecameLeader(1)), at(110, "n1", Send("n2", Ping()))]
+    run = play(*steps, faults=[cut])
+    assert lines(run, "repair") == ["150 the partition heals"]
+    assert_stored_like_live(run)
+
+
+def without_routine_events(record):
+    """Return the record of a growing page whose ``lines`` keep none of the events."""
+    return replace(record, lines=tuple, all_lines=record.lines, known={})
+
+
+def test_growing_page_finds_lost_writes_among_the_routine_events():
+    record = record_of(
+        event(10, "n1", delta={"count": 1}),
+        event(14, "n1", "crash", lost_writes=1),
+        initial={"n1": {"fields": {}, "durable": ["count"]}},
+    )
+    assert without_routine_events(record).undone_steps() == {0}
+
+
+def replicas_of_which_one_gets_a_key(**keys):
+    boots = [event(0, node, "start") for node in ("n1", "n2")]
+    write = event(10, "n1", delta={"data": {"~set": {"x": {"=": 1}}}})
+    initial = {node: {"fields": {"data": {}}, "durable": []} for node in ("n1", "n2")}
+    return record_of(*boots, write, initial=initial, **keys)
+
+
+def test_growing_page_compares_the_replicas_in_the_routine_events():
+    record = replicas_of_which_one_gets_a_key(scenario={"checks": ["converged"]})
+    (period,) = without_routine_events(record).convergence.disagreements
+    assert period.from_us == 10_000
+
+
+@pytest.mark.parametrize(("checks", "periods"), [([], 0), (["converged"], 1)])
+def test_key_belongs_on_all_replicas_of_a_sharded_store_if_a_check_compares_them(checks, periods):
+    result = {"untraced": {"sharded_field": "data"}}
+    record = replicas_of_which_one_gets_a_key(scenario={"checks": checks}, result=result)
+    assert len(record.convergence.disagreements) == periods

@@ -309,3 +309,8 @@ def test_message_that_renews_the_timer_is_news_whatever_else_its_step_does():
 def test_overtaken_heartbeat_is_no_news_for_others():
     delay = fault("message", FROM_N2, 0, does="delay", by="50ms")
     assert explain(POLL, beat(50), beat(60), beat(150, "n3"), faults=[delay])
+
+
+def test_news_that_the_peer_sends_in_the_first_event_of_the_run_may_be_relayed():
+    steps = [POLL, beat(10, "n1", "n2"), beat(150, "n3"), at(0, "n2", Send("n3", Ping()))]
+    assert not explain(*steps, nodes=["n2", "n1", "n3"])

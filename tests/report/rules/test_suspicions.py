@@ -1,9 +1,11 @@
 """The rules that call a suspicion right, wrong or initial, or put it down to a partition."""
 
+from dataclasses import replace
+
 import pytest
 
 import splitbrain as sb
-from splitbrain.report.run_timeline import partitions, read_facts, stored_timeline
+from splitbrain.report.run_timeline import narration, partitions, read_facts, stored_timeline
 from splitbrain.report.run_timeline.record import record_run
 from splitbrain.report.run_timeline.suspicions import find_detectors, pair_records
 from tests.report.rules.scripts import (
@@ -417,3 +419,19 @@ def test_pair_has_booted_once_both_nodes_have_booted_for_the_first_time():
     record.boots["n2"] = (50_000, 900_000)
     (pair,) = pair_records(record)
     assert (pair.start_us, pair.booted_us) == (0, 50_000)
+
+
+def test_growing_page_finds_the_drops_of_a_partition_among_the_routine_events():
+    record = record_run(play(SUSPECTS, faults=[CUT]))
+    growing = replace(record, lines=tuple, all_lines=record.lines)
+    assert stored_timeline(growing, None).entries[-1].text == "n1 wrongly suspects n2 until the end"
+
+
+def test_page_spends_none_of_its_wordings_on_the_end_of_a_right_suspicion(monkeypatch):
+    monkeypatch.setattr(narration, "MAX_WORDINGS", 6)  # two for the crash, one for the restart
+    steps = [SUSPECTS, at(210, "n3", Suspect("n2")), TRUSTS]
+    assert page(play(*steps, faults=[fault("crash", "n2", 100, 300)]), "suspicion") == [
+        "200 n1 suspects n2, who is down",
+        "210 n1, n3 suspect n2, who is down",
+        "400 n1 trusts n2 again",
+    ]

@@ -7,6 +7,7 @@ from splitbrain.report.diagnosis.violations import explain_refusals
 from splitbrain.report.run_timeline import read_facts, stored_timeline
 from splitbrain.report.run_timeline.record import record_run
 from splitbrain.report.trace_index import LazyEvents
+from splitbrain.sim.cluster.recorder import encode_json
 from tests.report.rules.scripts import (
     Began,
     Counted,
@@ -25,6 +26,7 @@ from tests.report.rules.scripts import (
     page,
     play,
 )
+from tests.report.rules.traces import event
 
 pytestmark = pytest.mark.moderate
 
@@ -498,3 +500,44 @@ def test_explanation_names_the_holder_of_a_lock_as_the_timeline_does():
     events = LazyEvents(run.cluster.recorder)
     (cause,) = explain_refusals(run, events, [*range(len(events))])
     assert cause.text == "n2 votes no at 0.110s: T1 holds the lock on n2/x"
+
+
+def test_explanation_names_the_holder_of_a_lock_among_refusals_of_other_kinds():
+    workload = [transact("10ms", "n1", "n2/x"), transact("100ms", "n4", "n2/x")]
+    run = run_commit(*workload, faults=[{"at": "25ms", "crash": "n1"}])
+    trace = list(run.cluster.recorder.lines())
+    refused_vote = event(
+        300,
+        "n3",
+        "message",
+        id=len(trace) - 1,
+        src="n4",
+        value={"term": 1, "last_log_term": 0},
+        delta={"term": 2},
+        effects=[{"send": "n4", "value": {"granted": False}}],
+    )
+    events = LazyEvents([*trace, encode_json(refused_vote)])
+    assert [cause.text for cause in explain_refusals(run, events, [*range(len(events))])] == [
+        "n2 votes no at 0.110s: T1 holds the lock on n2/x",
+        "n3 refuses to vote for n4 at 0.300s: term 1 is over",
+    ]
+
+
+def test_any_wait_for_the_disk_is_notable_if_no_vote_shows_a_round_trip():
+    commit = at(200, "n1", COMMIT, Send("n2", Ping()), term=1)
+    assert outcomes(BEGIN, commit, protocol=Server, disk={"sync": "1us"}) == [
+        "200.001 T commits: n1 has waited 1us for its disk"
+    ]
+
+
+def test_reason_of_the_aborts_does_not_follow_the_transactions_that_cannot_begin():
+    run = play(
+        on("n1", Put, Began("T", ())),
+        at(50, "n3", *(Began(tx, ()) for tx in "ABC")),
+        at(310, "n2", *(Decided(tx, False) for tx in "ABC")),
+        workload=[call(100, "n1", takes=None), call(300, "n1")],
+        faults=[{"at": "200ms", "crash": "n1"}],
+    )
+    assert lines(run, "transaction", max_lines=2) == [
+        "300–310 4 transactions: 0 commit, 3 abort, 1 cannot begin"
+    ]

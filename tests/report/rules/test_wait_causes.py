@@ -9,6 +9,7 @@ from splitbrain.report.diagnosis.silence import Past, Sent, mentions
 from splitbrain.report.diagnosis.waits import Wait, explain_wait
 from splitbrain.report.trace_index import LazyEvents
 from splitbrain.scenarios.checks.leadership import ONE_LEADER
+from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.check.commit import AC1, AC5
 from splitbrain.sim.check.gossip import DELIVERY
 from splitbrain.sim.check.liveness import PROGRESS
@@ -467,3 +468,30 @@ def test_server_whose_answer_is_on_its_way_has_not_fallen_silent():
     answer = on("n1", sb.Request, Send("c1", Ping()), Send("n2", Ping()))
     (note,) = unanswered(answer, faults=[fault("hold", {"from": "n1", "to": "c1"}, 0, both=False)])
     assert note.endswith("Ping from n1, was sent at 0.101s and not yet handled")
+
+
+def test_server_cannot_have_relayed_a_request_that_was_dropped():
+    client = {"timeout": "200ms", "deadline": "5s"}
+    loss = fault("link", "c1", 0, 150, loss="100%")
+    (note,) = unanswered(send(200, "n1", "n2"), client=client, faults=[loss])
+    assert note.startswith("Cause: c1 waits for n1, which is up; it has sent c1 nothing")
+
+
+def test_restart_of_a_client_is_the_cause_if_its_request_never_arrived():
+    def restart_client(cluster):  # no fault can crash a client
+        cluster.engine.call_at(200_000, cluster.crash, "c1")
+        cluster.engine.call_at(300_000, cluster.recover, "c1")
+
+    traffic = {"calls": [{"at": "100ms", "client": "c1", "put": ["k", "v"]}]}
+    loss = fault("link", "c1", 0, loss="100%")
+    scenario = play(traffic=traffic, faults=[loss], nodes=1).scenario
+    run = run_scenario(scenario, seed=0, prepare=restart_client)
+    assert notes(causes(run, PROGRESS, 500, "c1", operations=(SimpleNamespace(id=0),))) == [
+        "Cause: c1 waits for n1, which is up;"
+        " c1 restarted at 0.300s, and neither has sent the other anything since"
+    ]
+
+
+def test_election_is_not_lost_if_the_candidate_led_at_once_and_has_stepped_down_since():
+    wins = at(100, "n1", Send("n2", RequestVote(1)), Send("n3", RequestVote(1)), role="leader")
+    assert leaderless(wins, at(200, "n1", role="follower")) == []

@@ -28,6 +28,7 @@ from tests.report.rules.scripts import (
     Suspect,
     Trust,
     at,
+    call,
     lines,
     page,
     play,
@@ -269,3 +270,17 @@ def test_page_does_not_foretell_the_end_of_a_fault_that_has_lost_its_repair_line
 
 def test_long_result_keeps_enough_items_to_fill_its_line():
     assert format_result((0,) * 1000) == "0, " * 20 + "…"
+
+
+def test_first_period_is_measured_from_the_start_of_the_run():
+    # Without the fault at 10, a period would last from 0 to 20. Without that at 30, from 20 to 39.
+    facts = [Fact(5, "leader", str)]
+    for at_us in (10, 20, 30):
+        facts += [Fact(at_us, "fault", joined, key=at_us), Fact(at_us + 9, "leader", str)]
+    assert layout(facts, 6) == [[5], [10], [19], [20, 30], [29, 39]]
+
+
+def test_page_keeps_pending_and_completed_operations_in_the_order_of_their_calls(monkeypatch):
+    monkeypatch.setattr(narration, "MAX_LINES", 1)
+    run = play(workload=[call(10, "n1", takes=None), call(20, "n2")])
+    assert page(run)[-1] == "21 Put(None, ok) at n1 is pending; Put(1, ok) at n2 succeeds"
