@@ -83,10 +83,11 @@ def test_makefile_runs_every_tier() -> None:
 def test_makefile_looks_for_realtime_tests_wherever_they_are() -> None:
     text = (ROOT / "Makefile").read_text(encoding="utf-8")
     (folders,) = re.findall(r"(?m)^REALTIME := (.*)", text)
+    only_long = ROOT / "tests/docs/test_guides.py"  # `make test-long` looks everywhere
     marked = {
         f"tests/{path.relative_to(ROOT).parts[1]}"
         for path in (ROOT / "tests").rglob("*.py")
-        if re.search(rb"mark\.realtime", path.read_bytes())
+        if path != only_long and re.search(rb"mark\.realtime", path.read_bytes())
     }
     assert marked == {*folders.split()}
 
