@@ -43,7 +43,8 @@ def loss_facts(record: RunRecord) -> Iterator[Fact]:
         if event["kind"] == "drop" and decode_drop_reason(event["reason"]).fault in brief
     ]
     by_send = group_by(drops, lambda drop: (drop["cause"], value_type_name(drop.get("value"))))
-    effects = record.events_with(*(b'"cause":%d,' % cause for cause, _ in by_send if cause))
+    causes = [cause for cause, _ in by_send if cause is not None]
+    effects = record.events_with(*(b'"cause":%d,' % cause for cause in causes))
     arrivals = group_by(
         (event for event in effects if event["kind"] == "message"),
         lambda event: (event["cause"], value_type_name(event.get("value"))),
