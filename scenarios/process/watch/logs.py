@@ -87,7 +87,8 @@ class RaftLog(Feed):
         super().__init__(host)
         self._record = host.cluster.get_or_create_shared_state(LogRecord)
         self._numbering = host.cluster.get_or_create_shared_state(_Numbering)
-        self._record.unread.pop(host.node.id, None)
+        # If a crash interrupted an update, a list that is empty since may follow a snapshot.
+        self._may_hide_snapshot = self._record.unread.pop(host.node.id, None) is not None
         self._objects: list[object] = []  # the program's entries
         self._contents: list[object] = []  # their fields when they were parsed
         self._parsed: list[Parsed] = []
@@ -228,6 +229,8 @@ class RaftLog(Feed):
                 raise UnusableValue(_LOST_FRONT)
             numbering.believes_indexes = numbering.may_compact = True
             log = self._standardize(state, commit)
+        elif is_by_position:
+            self._stop_if_snapshot_was_hidden(state, log)
         # Without an entry, nothing shows how much a snapshot covers.
         is_placed = bool(log) or not numbering.may_compact
         reading = Reading(
@@ -374,6 +377,21 @@ class RaftLog(Feed):
                 "scenario without the key `release`"
             )
         return False
+
+    def _stop_if_snapshot_was_hidden(self, state: _State, log: Log[LogEntry]) -> None:
+        """Stop the check if a list was empty after a restart, and goes on with later entries.
+
+        The node may have compacted its whole log just before the crash, or it may have lost the log
+        and then appended in the wrong place. Its list does not show which.
+        """
+        if not (self._may_hide_snapshot and log):
+            return
+        self._may_hide_snapshot = False
+        host, record = self._host, self._record
+        if not record.why_stopped and self._begins_with_later_entries(state, log):
+            record.why_stopped = (
+                f"at {format_seconds(host.cluster.now)} the list of {host.node.id} {_LOST_FRONT}"
+            )
 
     def _begins_with_later_entries(self, state: _State, log: Log[LogEntry]) -> bool:
         """Return whether a list's first command is new at its place, and belongs at a later one.
