@@ -16,7 +16,8 @@ from splitbrain.scenarios.process.registry import PROTOCOLS
 from splitbrain.sim.check.elections import BECAME, STEPPED
 from splitbrain.sim.trace.validate import Event, TraceError, summarize_json
 
-_TEXT, _INTEGER = (str, "a string"), (int, "an integer")
+_TEXT = (str, "a string")
+_INTEGER = (int, "an integer")
 _DETECTOR_FIELDS = {"detector": _TEXT, "peer": _TEXT}
 _FIELDS: Mapping[str, Mapping[str, tuple[type, str]]] = {
     "Learned": {"rumor": (object, "a value")},

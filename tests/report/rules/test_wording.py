@@ -192,14 +192,14 @@ def mistakes(count):
 
 @pytest.mark.parametrize(("count", "starts_us"), [(20, [1000]), (21, [1000, 41_000])])
 def test_line_of_a_page_is_continued_after_twenty_facts(count, starts_us):
-    told = narration.narrate(record_run(mistakes(count)))
-    assert [line["from_us"] for line in told] == starts_us
+    narrated = narration.narrate(record_run(mistakes(count)))
+    assert [line["from_us"] for line in narrated] == starts_us
 
 
 def test_lines_of_a_page_grow_if_their_continuations_would_exceed_the_limit(monkeypatch):
     monkeypatch.setattr(narration, "MAX_LINES", 2)
-    told = narration.narrate(record_run(mistakes(44)))
-    assert [line["from_us"] for line in told] == [1000, 47_000]
+    narrated = narration.narrate(record_run(mistakes(44)))
+    assert [line["from_us"] for line in narrated] == [1000, 47_000]
 
 
 @pytest.mark.parametrize(("limit", "times_ms"), [(8, range(1, 9)), (7, [1, 2, 3, 5, 6, 8])])
