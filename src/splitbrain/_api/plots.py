@@ -18,13 +18,14 @@ from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.manifest import check_file
 from splitbrain.scenarios.runs.missing_attributes import refuse_attribute
 from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.search.campaign.sweep_metrics import choose_metrics
 from splitbrain.search.crash_map import CrashMap
 from splitbrain.tuning.recommendation import Tuning
 from splitbrain.views.plots.campaign_and_sweep_results import (
     is_multi_run_folder,
     read_multi_run_folder,
 )
-from splitbrain.views.plots.canvas import Canvas
+from splitbrain.views.plots.canvas import Canvas, current_canvas
 from splitbrain.views.plots.crash_map import crash_map_figure
 from splitbrain.views.plots.plot_filters import Choice
 from splitbrain.views.plots.registry import (
@@ -163,6 +164,11 @@ def figure(
     ``spacetime``; ``timeline`` without failure detectors; ``roles`` without clients; and ``cdf``
     and ``sweep`` of one metric. ``text.usetex`` does not apply to the labels that splitbrain adds.
 
+    A sweep's figure shows the measures that vary, in units that suit them. To get axes that do not
+    depend on the results, name the kind or the metrics' paths. The kind ``sweep`` then has a panel
+    for each metric, with times in seconds. The default metrics are the main ones of those that the
+    scenario lists.
+
     Args:
         what: What to plot, as for `plot`.
         kind: The kind of plot, as for `plot`.
@@ -195,7 +201,7 @@ def figure(
 
             sb.figure("rumor-push-pull", size=(5, 3), footer=False).savefig("gossip.png")
     """
-    with Canvas(size, dpi, title, footer, ax, fig).applied():
+    with Canvas(size, dpi, title, footer, ax, fig, is_returned=True).applied():
         choice = Choice.parse(window, pairs, only)
         job = plan_plot(what, kind, choice, metrics, seed, dotted(changes))
         return draw_in_user_style(job.figure)
@@ -235,7 +241,8 @@ def plan_plot(
     if isinstance(source, BatchResult):
         reject_scenario_options(source, seed, overrides)
         many, folder = source.many, Path()
-        if many.what == "campaign":  # a sweep shows its measures unless it was asked for others
+        # A sweep shows its measures, unless the caller has chosen its metrics.
+        if many.what == "campaign" or list(source.metrics) != choose_metrics(many.rows):
             metrics = metrics or source.metrics
     elif isinstance(source, str | Path) and is_multi_run_folder(Path(source)):
         many, folder = read_multi_run_folder(Path(source)), Path(source)
@@ -246,6 +253,10 @@ def plan_plot(
         draw = run_figure if kind else fitted_figure
         kind = kind or default_plot_kind(data, choice)
         return PlotJob(kind, partial(draw, data, kind, choice), Path(f"{prefix}{kind}.svg"))
+    canvas = current_canvas()
+    if canvas.is_returned and (kind or canvas.ax is not None):
+        # Which measures a sweep has depends on its runs, and the caller counts on certain panels.
+        metrics = metrics or many.metrics or choose_metrics(many.rows)
     kind = kind or default_multi_run_kind(many)
     return PlotJob(kind, partial(multi_run_figure, many, kind, metrics), folder / f"{kind}.svg")
 

@@ -31,6 +31,8 @@ class Canvas:
     """The options of one plot, as `splitbrain.figure` describes them.
 
     Attributes:
+        is_returned: Whether the caller gets the figure and not an image. A program may then depend
+            on the number of axes and on their units.
         panels: The axes that the plot has drawn into.
     """
 
@@ -40,6 +42,7 @@ class Canvas:
     footer: str | bool | None = None
     ax: Axes | None = None
     fig: Figure | SubFigure | None = None
+    is_returned: bool = False
     panels: list[Axes] = field(default_factory=list, init=False)
 
     def __post_init__(self) -> None:

@@ -120,26 +120,47 @@ def plot_distributions(runs: ManyRuns, metrics: Sequence[str], path: str | Path)
         return save(distributions_figure(runs, metrics), path)
 
 
-def distributions_figure(runs: ManyRuns, metrics: Sequence[str]) -> Figure:
-    """Draw the figure of `plot_distributions`."""
-    panels = _panels(runs, metrics)
+def distributions_figure(
+    runs: ManyRuns, metrics: Sequence[str], *, has_fixed_axes: bool = False
+) -> Figure:
+    """Draw the figure of `plot_distributions`.
+
+    With ``has_fixed_axes``, all metrics whose paths end in the same part share a panel.
+    """
+    panels = _panels(runs, metrics, has_fixed_axes=has_fixed_axes)
     if not panels:
         raise PlotError("no run has a value for the selected metrics; choose another --metric")
     return _figure(runs, panels)
 
 
-def _panels(runs: ManyRuns, metrics: Sequence[str]) -> dict[str, Curves]:
+def _panels(
+    runs: ManyRuns, metrics: Sequence[str], *, has_fixed_axes: bool = False
+) -> dict[str, Curves]:
     """Group the metrics' CDF curves into panels, keyed by panel title."""
     groups: dict[str, list[str]] = {}
     for metric in metrics:
-        groups.setdefault(_split_label(metric)[1], []).append(metric)
+        group = metric.rpartition(".")[2] if has_fixed_axes else _split_label(metric)[1]
+        groups.setdefault(group, []).append(metric)
     panels: dict[str, Curves] = {}
-    for shared_title, paths in groups.items():
-        title = label_of(paths[0]).heading if len(paths) == 1 else shared_title
+    for paths in groups.values():
+        title, _ = _title_and_curve_names(paths)
         curves = _curves(runs, paths)
         if any(curve.values for curve in curves.values()):
             panels[title] = curves
     return panels
+
+
+def _title_and_curve_names(paths: Sequence[str]) -> tuple[str, dict[str, str]]:
+    """Return the title of a panel, and the name of each of its metrics in the legend."""
+    first = label_of(paths[0])
+    if len(paths) == 1:
+        return first.heading, {paths[0]: ""}
+    titles = {_split_label(path)[1] for path in paths}
+    if len(titles) == 1:
+        return titles.pop(), {path: _split_label(path)[0] for path in paths}
+    last_part = paths[0].rpartition(".")[2].removesuffix("_us")
+    title = first._replace(words=last_part, subject="").heading
+    return title, {path: label_of(path).name for path in paths}
 
 
 def _split_label(key: str) -> tuple[str, str]:
@@ -158,11 +179,12 @@ def _curves(runs: ManyRuns, paths: Sequence[str]) -> Curves:
     settings: dict[str, list[dict[str, float]]] = {}
     for row in runs.rows:
         settings.setdefault(_settings_label(row["settings"]), []).append(values_by_key(row))
-    for path in paths:
+    _, names = _title_and_curve_names(paths)
+    for path, name in names.items():
         scale = label_of(path).scale
         for setting, rows in settings.items():
             values = [row[path] * scale for row in rows if path in row]
-            words = [_split_label(path)[0]] if len(paths) > 1 else []
+            words = [name] if len(names) > 1 else []
             if setting:
                 words.append(setting)
             found[" ".join(words)] = Curve(values, len(rows))

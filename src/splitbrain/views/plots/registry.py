@@ -219,7 +219,11 @@ def plot_many(runs: ManyRuns, kind: str, path: str | Path, metrics: Sequence[str
 
 def multi_run_figure(runs: ManyRuns, kind: str, metrics: Sequence[str] = ()) -> Figure:
     """Draw a campaign or sweep on the current canvas. The arguments are those of `plot_many`."""
-    from splitbrain.search.campaign.sweep_metrics import choose_metrics, choose_shown
+    from splitbrain.search.campaign.sweep_metrics import (
+        available_measures,
+        choose_metrics,
+        choose_shown,
+    )
     from splitbrain.search.campaign.sweep_table import points
     from splitbrain.views.plots.goodput import goodput_figure
 
@@ -238,7 +242,10 @@ def multi_run_figure(runs: ManyRuns, kind: str, metrics: Sequence[str] = ()) -> 
             f"nothing to plot: the {runs.what} has no metrics. Add some to the scenario, such as "
             "`metrics: [operations]`, or plot a single run (in Python, sb.plot(campaign.run(seed)))"
         )
+    are_paths = bool(wanted) and set(chosen).isdisjoint(available_measures(runs.rows))
+    has_fixed_axes = current_canvas().is_returned and are_paths
     if kind == "cdf":
-        return distributions_figure(runs, chosen)
+        return distributions_figure(runs, chosen, has_fixed_axes=has_fixed_axes)
     found = points(runs, runs.rows, chosen)
-    return sweep_figure(runs, found, chosen if wanted else most_telling(found, chosen))
+    shown = chosen if wanted else most_telling(found, chosen)
+    return sweep_figure(runs, found, shown, has_fixed_axes=has_fixed_axes)

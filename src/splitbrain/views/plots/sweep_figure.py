@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime.text import join_with_and, pluralize
-from splitbrain.report.metric_labels import label_of
+from splitbrain.report.metric_labels import Label, label_of
 from splitbrain.search.campaign.sweep_table import is_constant, largest_mean
 from splitbrain.search.campaign.sweep_text import count_seeds, describe_faults, format_setting
 from splitbrain.sim.units import (
@@ -101,9 +101,21 @@ def _panels(found: Sequence[Point], keys: Sequence[str]) -> list[list[str]]:
     return list(panels.values())
 
 
-def sweep_figure(sweep: Sweep | ManyRuns, found: Sequence[Point], metrics: Sequence[str]) -> Figure:
-    """Draw the figure of `plot_sweep`."""
+def sweep_figure(
+    sweep: Sweep | ManyRuns,
+    found: Sequence[Point],
+    metrics: Sequence[str],
+    *,
+    has_fixed_axes: bool = False,
+) -> Figure:
+    """Draw the figure of `plot_sweep`.
+
+    With ``has_fixed_axes``, times are always in seconds, and detectors share a panel only if the
+    caller has provided a single one.
+    """
     wanted = _panels(found, metrics)
+    if has_fixed_axes and current_canvas().ax is None:
+        wanted = [[key] for key in metrics if any(key in panel for panel in wanted)]
     if not sweep.vary:
         raise PlotError(
             "nothing to plot: vary a setting (--vary), because a sweep plot shows the measures "
@@ -119,7 +131,10 @@ def sweep_figure(sweep: Sweep | ManyRuns, found: Sequence[Point], metrics: Seque
     figure, grid = current_canvas().subplots(size, [1] * rows, columns, share=False)
     lines = _Lines(sweep, found, panels)
     for axes, keys in zip(grid, panels, strict=False):
-        _draw(axes, sweep, lines, keys)
+        label = label_of(keys[0])
+        if not has_fixed_axes:
+            label = label.fitted_to(largest_mean(found, keys))
+        _draw(axes, sweep, lines, keys, label)
     for axes in grid[: len(panels) - columns]:  # the panel below has the same label
         axes.set_xlabel("")
     for axes in grid[len(panels) :]:
@@ -202,10 +217,11 @@ class _Lines:
             figure.legend(handles, labels, loc="outside right center")
 
 
-def _draw(axes: Axes, sweep: Sweep | ManyRuns, lines: _Lines, keys: Sequence[str]) -> None:
+def _draw(
+    axes: Axes, sweep: Sweep | ManyRuns, lines: _Lines, keys: Sequence[str], label: Label
+) -> None:
     first, values = sweep.vary[0]
     found = [point for line in lines.points.values() for point in line]
-    label = label_of(keys[0]).fitted_to(largest_mean(found, keys))
     ticks, spacing = _x_positions(values)
     cells = [point.cells[key] for point in found for key in keys]
     has_bars = any(cell.interval and cell.interval.low < cell.interval.high for cell in cells)
@@ -238,7 +254,11 @@ def _draw(axes: Axes, sweep: Sweep | ManyRuns, lines: _Lines, keys: Sequence[str
     name = _setting_name(first)
     axes.set_xlabel(f"{name} ({spacing})" if spacing else name)
     axes.set_title((label if len(keys) == 1 else label._replace(subject="")).heading, loc="left")
-    axes.yaxis.set_major_formatter(lambda value, _: f"{value:,.10g}")
+    if current_canvas().is_returned:
+        # The caller's own `ticklabel_format` and rcParams need matplotlib's default formatter.
+        axes.ticklabel_format(axis="y", useOffset=False)
+    else:
+        axes.yaxis.set_major_formatter(lambda value, _: f"{value:,.10g}")
 
 
 def _separate_tick_labels(axes: Axes) -> None:
