@@ -69,6 +69,13 @@ class PackedEvents(Sequence[Event]):
             yield from map(_decode, self._decompress_block(number)[start:])
             start = 0
 
+    def iter_lines(self) -> Iterator[bytes]:
+        """Iterate over the events' JSON without decoding it. The lines have no newline."""
+        for number in range(len(self.blocks)):
+            yield from self._decompress_block(number)
+        for line in self._rest:
+            yield line.removesuffix(b"\n")
+
     def _decompress_block(self, number: int) -> list[bytes]:
         """Return the lines of a block, decompressing it unless it is cached."""
         if number == len(self.blocks):

@@ -46,6 +46,10 @@ def test_packed_events_are_a_sequence(long: Trace) -> None:
         long.events[COUNT]
 
 
+def test_packed_events_yield_their_lines_undecoded(long: Trace) -> None:
+    assert [line + b"\n" for line in long.events.iter_lines()] == lines()[1:]
+
+
 @pytest.mark.parametrize("at", [5, BLOCK + 10, COUNT - 1])
 def test_packed_traces_diverge_at_the_same_event(long: Trace, at: int) -> None:
     found = diff(long, parse_trace(lines(at)))

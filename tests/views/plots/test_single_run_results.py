@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import tracemalloc
 from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
 from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.sim.trace import compressed_events, read
 from splitbrain.views.plots import (
     PlotError,
     RunView,
@@ -31,6 +33,29 @@ def test_a_trace_shows_the_same_run_as_the_result(run: RunResult, folder: Path) 
     for name in ("name", "title", "seed", "digest", "nodes", "end_us", "faults", "thresholds"):
         assert getattr(ours, name) == getattr(theirs, name), name
     assert ours.lifecycle == theirs.lifecycle
+
+
+def peak_bytes(work) -> int:
+    tracemalloc.start()
+    try:
+        work()
+        return tracemalloc.get_traced_memory()[1]
+    finally:
+        tracemalloc.stop()
+
+
+@pytest.mark.slow
+def test_a_long_trace_is_read_without_holding_all_its_events(tmp_path: Path, monkeypatch) -> None:
+    run = ran({"protocol": "raft", "nodes": 5, "duration": "10s"})
+    trace = tmp_path / "trace.jsonl.gz"
+    run.cluster.recorder.write(trace, run.end_us)
+    whole = view(trace)  # also imports what the measured call needs
+    monkeypatch.setattr(read, "LONG", 16)
+    monkeypatch.setattr(compressed_events, "BLOCK", 16)
+
+    assert view(trace) == whole
+    all_events = peak_bytes(lambda: list(read.iter_events(trace)))
+    assert peak_bytes(lambda: view(trace)) < all_events / 2
 
 
 @pytest.mark.parametrize("trace", [True, False])

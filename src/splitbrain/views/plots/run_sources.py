@@ -7,7 +7,7 @@ traces, so both sources produce the same plot.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Container, Iterable, Mapping, Sequence
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, fields, is_dataclass
 from functools import cache
 from pathlib import Path
@@ -17,6 +17,7 @@ from splitbrain.report.run_timeline.record import RunRecord, record_run, record_
 from splitbrain.scenarios.runs.run_directory import read_result
 from splitbrain.sim.check.availability import ClientOperation, to_client_operations
 from splitbrain.sim.cluster.recorder import encode_json
+from splitbrain.sim.trace.compressed_events import PackedEvents
 from splitbrain.sim.trace.query import value_type_name
 from splitbrain.sim.trace.read import read_trace
 from splitbrain.sim.trace.replay import OperationReplay, TraceOperation
@@ -162,6 +163,23 @@ def find_trace(path: Path) -> Path:
     raise PlotError(f"{path}: no trace.jsonl.gz in this folder; expected a run folder")
 
 
+class _TraceLines:
+    """A trace's lines, header first, in the compact JSON that a `RunRecord` searches.
+
+    They stay compressed, because a million events would take gigabytes once decoded.
+    """
+
+    def __init__(self, trace: Trace) -> None:
+        self._header = encode_json(trace.header)
+        self._events = PackedEvents()
+        for event in trace.events:
+            self._events.append(encode_json(event) + b"\n")
+
+    def __iter__(self) -> Iterator[bytes]:
+        yield self._header
+        yield from self._events.iter_lines()
+
+
 def read_from_trace(path: Path) -> RunSource:
     """Read a trace file, and the result and the initial states beside it if they are its own."""
     trace = read_trace(path)
@@ -171,9 +189,8 @@ def read_from_trace(path: Path) -> RunSource:
         result = {}
     last_us = trace.events[-1]["t"] if trace.events else 0
     end_us = last_us if trace.end_us is None else trace.end_us
-    lines = [*map(encode_json, (header, *trace.events))]
     states = read_initial_states(path.parent, trace.digest) or build_initial_states(header)
-    record = record_trace(lines, end_us, result, states)
+    record = record_trace(_TraceLines(trace), end_us, result, states)
 
     detectors = detectors_in_header(header)
     thresholds = estimator_thresholds(detectors)
