@@ -15,12 +15,14 @@ import json
 import sys
 import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from itertools import islice
 from pathlib import Path
 from statistics import median
 from typing import Any
 
 from benchmarks import Measurement
 from splitbrain.scenarios.loader import load_scenario
+from splitbrain.scenarios.model import Scenario
 from splitbrain.search.root_cause.analysis import MAX_CONTINUATIONS, Decision, decide
 from splitbrain.search.root_cause.branched_runs import FailingRun, failures_of, reproduce_failure
 from splitbrain.search.root_cause.deciding_event import Event, event_before
@@ -83,37 +85,53 @@ CHANGES: Mapping[str, tuple[str, ...]] = {
     ),
 }
 """Overrides per scenario that inject only a few random faults, so that failures are rare."""
-CASES: tuple[tuple[str, str, tuple[int, ...]], ...] = (
-    ("paxos-storm", "accepts-any-ballot", (6, 18, 19, 25)),
-    ("paxos-storm", "takes-first-vote", (32, 33, 49, 50)),
-    ("paxos-storm", "accepted-not-durable", (1, 2, 7, 22)),
-    ("abd-register", "writes-to-one", (21, 24, 26)),
-    ("abd-register", "reads-without-writing-back", (8,)),
-    ("hunt-bare-raft", "votes-for-any-log", (6, 11, 14, 35)),
-    ("hunt-elections", "duplicate-grant-counted", (29,)),
-    ("hunt-elections", "commits-old-terms", (7,)),
-    ("hunt-elections", "reads-at-any-server", (46,)),
-    ("hunt-three-phase", "aborts-committable", (36, 38)),
-    ("hunt-paxos-commit", "believes-one-acceptor", (1, 6, 10, 19)),
-    ("two-phase-commit", "retracts-its-vote", (3, 7, 12, 17)),
-    ("two-phase-commit", "repeats-names", (1, 2, 7, 8)),
-    ("hunt-leaderless", "only-voters-stand", (4, 6, 12, 16)),
-    ("hunt-multi-paxos", "keeps-only-its-own-votes", (6, 8, 21, 29)),
-    ("hunt-multi-paxos", "learns-old-votes", (31, 49)),
+CASES: tuple[tuple[str, str], ...] = (
+    ("paxos-storm", "accepts-any-ballot"),
+    ("paxos-storm", "takes-first-vote"),
+    ("paxos-storm", "accepted-not-durable"),
+    ("abd-register", "writes-to-one"),
+    ("abd-register", "reads-without-writing-back"),
+    ("hunt-bare-raft", "votes-for-any-log"),
+    ("hunt-elections", "duplicate-grant-counted"),
+    ("hunt-elections", "commits-old-terms"),
+    ("hunt-elections", "reads-at-any-server"),
+    ("hunt-three-phase", "aborts-committable"),
+    ("hunt-paxos-commit", "believes-one-acceptor"),
+    ("two-phase-commit", "retracts-its-vote"),
+    ("two-phase-commit", "repeats-names"),
+    ("hunt-leaderless", "only-voters-stand"),
+    ("hunt-multi-paxos", "keeps-only-its-own-votes"),
+    ("hunt-multi-paxos", "learns-old-votes"),
 )
-"""(scenario, seeded bug, first four failing seeds of 60), for failure rates below a third."""
+"""Each scenario with a seeded bug that fails in fewer than a third of its seeds."""
+SEEDS, FAILURES_PER_CASE = range(1, 61), 4
 SMOKE = (("paxos-storm", "accepted-not-durable", 1), ("paxos-storm", "takes-first-vote", 32))
 
 
 def cases() -> Iterator[tuple[str, str, int]]:
-    """Yield the scenario, seeded bug and seed of each failure."""
-    for scenario, mistake, seeds in CASES:
-        yield from ((scenario, mistake, seed) for seed in seeds)
+    """Yield the scenario, seeded bug and seed of the first few failures of each case.
+
+    The seeds are searched for, because a change to a protocol changes which of them fail.
+    """
+    for name, mistake in CASES:
+        scenario = _load(name, mistake)
+        failing = (seed for seed in SEEDS if _fails(scenario, seed))
+        for seed in islice(failing, FAILURES_PER_CASE):
+            yield name, mistake, seed
+
+
+def _load(name: str, mistake: str) -> Scenario:
+    return load_scenario(name, (f"mistake={mistake}", *CHANGES[name]))
+
+
+def _fails(scenario: Scenario, seed: int) -> bool:
+    times, _ = failures_of(scenario, seed, None)
+    return bool(times)
 
 
 def row_of(name: str, mistake: str, seed: int, *, again: bool = True) -> Row:
     """Analyze one failure and return its result row."""
-    scenario = load_scenario(name, (f"mistake={mistake}", *CHANGES[name]))
+    scenario = _load(name, mistake)
     times, plan = failures_of(scenario, seed, None)
     kind = next(iter(times))
     run = reproduce_failure(scenario, seed, plan, kind, times[kind])
@@ -256,13 +274,14 @@ def main() -> int:
     options = parser.parse_args()
     lines = options.rows.read_text().splitlines() if options.rows.exists() else []
     rows = {(row["mistake"], row["seed"]): row for row in map(json.loads, lines)}
-    for name, mistake, seed in cases():
+    failures = list(cases())
+    for name, mistake, seed in failures:
         if (mistake, seed) not in rows and mistake in (options.only or (mistake,)):
             rows[mistake, seed] = row = row_of(name, mistake, seed)
             with options.rows.open("a") as file:
                 file.write(json.dumps(row, ensure_ascii=False) + "\n")
             print(json.dumps(row, ensure_ascii=False), flush=True)
-    wanted = [row for _, *case in cases() if (row := rows.get(tuple(case))) is not None]
+    wanted = [row for _, *case in failures if (row := rows.get(tuple(case))) is not None]
     if options.write:
         write_page(wanted)
     missed = [figure for figure in measurements(wanted) if figure.ok is False]
