@@ -1,4 +1,4 @@
-"""Programs written for 0.8 unpack, restyle and draw on the axes that `sb.figure` gives a sweep."""
+"""Programs written for 0.8 unpack, restyle and draw on the axes that `sb.figure` gives them."""
 
 from dataclasses import replace
 
@@ -61,6 +61,20 @@ def test_the_only_listed_metric_fits_the_callers_axes():
     sb.figure(result, ax=axes)
     assert plotted_means(axes) == [2, 3]
     assert len(sb.figure(result, "cdf").axes) == 1
+
+
+def test_a_sweep_has_a_panel_for_its_scenarios_only_metric():
+    result = sb.sweep({**DETECTORS, "metrics": [cluster_size]}, {"nodes": [2, 3]}, seeds=1)
+    (axes,) = sb.figure(result).axes
+    assert plotted_means(axes) == [2, 3]
+
+
+def test_a_run_with_few_operations_still_has_panels_for_latency_and_throughput():
+    put = {"at": "1s", "node": "n1", "invoke": "Put", "with": {"key": "color", "value": "red"}}
+    run = sb.run({"protocol": "anti-entropy", "nodes": 2, "workload": [put], "duration": "2s"})
+    latency, throughput, *_ = sb.figure(run).axes
+    assert "latency" in latency.get_ylabel()
+    assert "/s" in throughput.get_ylabel()
 
 
 def test_the_caller_can_choose_the_notation_of_the_ticks(detectors):

@@ -164,10 +164,10 @@ def figure(
     ``spacetime``; ``timeline`` without failure detectors; ``roles`` without clients; and ``cdf``
     and ``sweep`` of one metric. ``text.usetex`` does not apply to the labels that splitbrain adds.
 
-    A sweep's figure shows the measures that vary, in units that suit them. To get axes that do not
-    depend on the results, name the kind or the metrics' paths. The kind ``sweep`` then has a panel
-    for each metric, with times in seconds. The default metrics are the main ones of those that the
-    scenario lists.
+    So that a program can rely on the axes, each kind of plot has fixed panels here, whereas `plot`
+    fits them to the results. A sweep has a panel for each of the main metrics that its scenario
+    lists, with times in seconds. If it lists none, or you name some measures, the figure shows
+    measures, in units that suit them.
 
     Args:
         what: What to plot, as for `plot`.
@@ -238,6 +238,8 @@ def plan_plot(
             return PlotJob("tuning", partial(tuning_figure, source), Path("tuning.svg"))
         return PlotJob("crash-map", partial(crash_map_figure, source), Path("crash-map.svg"))
     metrics = [metrics] if isinstance(metrics, str) else metrics
+    # A program that gets the figure counts on certain panels, so only an image is fitted.
+    is_returned = current_canvas().is_returned
     if isinstance(source, BatchResult):
         reject_scenario_options(source, seed, overrides)
         many, folder = source.many, Path()
@@ -250,12 +252,10 @@ def plan_plot(
         raise ArgumentError(f"{source} is one run; a {kind} plot needs a campaign or a sweep")
     else:
         data, prefix = _run_data(source, seed, overrides)
-        draw = run_figure if kind else fitted_figure
+        draw = run_figure if kind or is_returned else fitted_figure
         kind = kind or default_plot_kind(data, choice)
         return PlotJob(kind, partial(draw, data, kind, choice), Path(f"{prefix}{kind}.svg"))
-    canvas = current_canvas()
-    if canvas.is_returned and (kind or canvas.ax is not None):
-        # Which measures a sweep has depends on its runs, and the caller counts on certain panels.
+    if is_returned:
         metrics = metrics or many.metrics or choose_metrics(many.rows)
     kind = kind or default_multi_run_kind(many)
     return PlotJob(kind, partial(multi_run_figure, many, kind, metrics), folder / f"{kind}.svg")

@@ -8,12 +8,15 @@ from functools import cache
 import pytest
 
 import splitbrain as sb
+from splitbrain._api.plots import plan_plot
 from splitbrain.views.artifacts import write_run
+from splitbrain.views.plots.canvas import Canvas
 from splitbrain.views.plots.fitted_plots import without_idle_time
 from splitbrain.views.plots.observation_labels import observation_labels
+from splitbrain.views.plots.plot_filters import Choice
 from splitbrain.views.plots.single_run_results import view
 from splitbrain.views.plots.stored_plots import choose_plots
-from splitbrain.views.plots.style import plot_style, shorten_label
+from splitbrain.views.plots.style import draw_in_user_style, plot_style, shorten_label
 from tests.report.timelines import COMMIT, run_of
 
 pytestmark = pytest.mark.moderate
@@ -51,10 +54,17 @@ LAGGING = {
 bundled = cache(sb.run)
 
 
+def plotted(run, kind=None, *, window=None, **canvas):
+    """Return the figure of which `sb.plot` makes an image."""
+    with Canvas(**canvas).applied():
+        job = plan_plot(run, kind, Choice.parse(window, (), None), (), None, {})
+        return draw_in_user_style(job.figure)
+
+
 def labels(run, kind=None, **options):
     from matplotlib.text import Text
 
-    return [text.get_text() for text in sb.figure(run, kind, **options).findobj(Text)]
+    return [text.get_text() for text in plotted(run, kind, **options).findobj(Text)]
 
 
 @pytest.fixture(scope="module")
@@ -85,7 +95,7 @@ def test_the_replicas_agree_when_the_last_one_is_updated(store):
         at for at, _, seen, _ in store.observations if type(seen).__name__ == "Updated"
     )
     assert updated_us > 4 * SECOND
-    (panel,) = (axes for axes in sb.figure(store).axes if "differ" in axes.get_title("left"))
+    (panel,) = (axes for axes in plotted(store).axes if "differ" in axes.get_title("left"))
     outline = panel.collections[0].get_paths()[0].vertices
     differing = [seconds for seconds, entries in outline if entries]
     assert (min(differing), max(differing)) == (2, updated_us / SECOND)
@@ -93,7 +103,7 @@ def test_the_replicas_agree_when_the_last_one_is_updated(store):
 
 
 def test_operations_that_return_locally_give_way_to_the_observations():
-    figure = sb.figure(sb.run(BUSY_STORE))
+    figure = plotted(sb.run(BUSY_STORE))
     (updates,) = (line for line in figure.axes[0].lines if line.get_label() == "Updated")
     assert len(updates.get_xdata()) == 20 * 3  # each key reaches each node
     assert not any(axes.get_ylabel() for axes in figure.axes)
@@ -150,7 +160,7 @@ def test_the_callers_axes_get_no_more_panels():
 @pytest.mark.slow
 def test_the_title_mentions_changed_settings(changes, line):
     run = sb.run("cap", **changes)
-    title, *rest = sb.figure(run, size=(12, 6)).get_suptitle().splitlines()
+    title, *rest = plotted(run, size=(12, 6)).get_suptitle().splitlines()
     assert (title, rest) == (run.scenario.name if line else run.scenario.title, line)
 
 
@@ -256,13 +266,13 @@ def test_large_cluster_gets_no_space_time_diagram(nodes, kinds):
 
 def test_commit_stands_at_the_end_of_its_fsync_as_in_the_timeline():
     hang = {"at": "1030ms", "until": "4s", "disk": "n1", "fault": "slow", "delay": "1h"}
-    axes = sb.figure(run_of(COMMIT, faults=[hang])).axes[0]
+    axes = plotted(run_of(COMMIT, faults=[hang])).axes[0]
     (commits,) = (line for line in axes.lines if line.get_label() == "commit")
     assert min(commits.get_xdata()) == 4
 
 
 def test_many_commits_and_aborts_do_not_hide_each_other():
-    axes = sb.figure(sb.run("two-phase-isolation", checks=[])).axes[0]
+    axes = plotted(sb.run("two-phase-isolation", checks=[])).axes[0]
     rows = {line.get_label(): {*line.get_ydata()} for line in axes.lines}
     assert rows["commit"] and rows["abort"] and rows["commit"].isdisjoint(rows["abort"])
 
