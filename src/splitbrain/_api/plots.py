@@ -165,8 +165,8 @@ def figure(
     and ``sweep`` of one metric. ``text.usetex`` does not apply to the labels that splitbrain adds.
 
     So that a program can rely on the axes, each kind of plot has fixed panels here, whereas `plot`
-    fits them to the results. A sweep has a panel for each of the main metrics that its scenario
-    lists, with times in seconds. If it lists none, or you name some measures, the figure shows
+    fits them to the results. A sweep shows the main values of its scenario's metrics, with times
+    in seconds. If the scenario has no metrics, or you name some measures, the figure shows
     measures, in units that suit them.
 
     Args:

@@ -121,3 +121,9 @@ def test_a_stored_sweep_is_plotted_with_the_metrics_it_was_last_given(tmp_path):
     sweep = sb.sweep(*arguments, metrics=[second], out=tmp_path, resume=True)
     assert titles(tmp_path) == titles(sweep)
     assert titles(tmp_path, metrics=[first]) == titles(sweep, metrics=[first]) != titles(sweep)
+
+
+def test_a_sweep_whose_panels_leave_a_gap_in_the_grid_is_returned():
+    sweep = sb.sweep("abd-register", {"link.loss": [0, 0.01]}, seeds=1, duration="2s", faults=[])
+    wanted = [*sweep.metrics[:4], "operations.latency_us.p90"]
+    assert len(sb.figure(sweep, metrics=wanted).axes) == 5

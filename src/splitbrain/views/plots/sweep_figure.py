@@ -139,6 +139,7 @@ def sweep_figure(
         axes.set_xlabel("")
     for axes in grid[len(panels) :]:
         axes.remove()
+        current_canvas().panels.remove(axes)
     lines.add_legend(figure, grid[0])
     note = "\n".join(_note_lines(sweep, found, panels, omitted=len(wanted) - len(panels)))
     varied = join_with_and([_setting_name(path) for path, _ in sweep.vary])
