@@ -120,6 +120,12 @@ def test_importing_the_plots_does_not_import_matplotlib() -> None:
     subprocess.run([sys.executable, "-c", code], check=True, timeout=60)
 
 
+@pytest.mark.slow
+def test_importing_the_plots_does_not_import_the_campaign_code() -> None:
+    code = "import sys, splitbrain.views.plots; sys.exit('splitbrain.search' in sys.modules)"
+    subprocess.run([sys.executable, "-c", code], check=True, timeout=60)
+
+
 def test_invalid_plot_requests_list_valid_options(run: RunResult, tmp_path: Path) -> None:
     for kind, name, pairs, message in (
         ("suspicions", "f.svg", (), "unknown plot kind 'suspicions'; expected one of: suspicion"),

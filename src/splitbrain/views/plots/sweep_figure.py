@@ -1,4 +1,8 @@
-"""Plots a sweep's measures against its settings, with confidence intervals as error bars."""
+"""Plots a sweep's measures against its settings, with confidence intervals as error bars.
+
+Every ``splitbrain run`` imports this module with the other plot kinds, so the campaign's modules
+are imported only where they are used.
+"""
 
 from __future__ import annotations
 
@@ -12,8 +16,6 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime.text import join_with_and, pluralize
 from splitbrain.report.metric_labels import Label, label_of
-from splitbrain.search.campaign.sweep_table import is_constant, largest_mean
-from splitbrain.search.campaign.sweep_text import count_seeds, describe_faults, format_setting
 from splitbrain.sim.units import (
     UnitError,
     parse_bandwidth,
@@ -86,6 +88,8 @@ def plot_sweep(
 
 def most_telling(found: Sequence[Point], keys: Sequence[str]) -> list[str]:
     """Reduce the default ``keys`` to the first few panels in which something varies."""
+    from splitbrain.search.campaign.sweep_table import is_constant
+
     panels = _panels(found, keys)
     varying = [panel for panel in panels if not all(is_constant(found, key) for key in panel)]
     return [key for panel in (varying or panels)[:_MAX_DEFAULT_PANELS] for key in panel]
@@ -113,6 +117,8 @@ def sweep_figure(
     With ``has_fixed_axes``, times are always in seconds, and detectors share a panel only if the
     caller has provided a single one.
     """
+    from splitbrain.search.campaign.sweep_table import largest_mean
+
     wanted = _panels(found, metrics)
     if has_fixed_axes and current_canvas().ax is None:
         wanted = [[key] for key in metrics if any(key in panel for panel in wanted)]
@@ -150,6 +156,8 @@ def sweep_figure(
 def _note_lines(
     sweep: Sweep | ManyRuns, found: Sequence[Point], panels: Sequence[list[str]], omitted: int
 ) -> Iterator[str]:
+    from splitbrain.search.campaign.sweep_text import count_seeds, describe_faults
+
     statistic = "mean with 95 % CI (Student t)" if len(sweep.seeds) > 1 else "one run per point"
     seeds = count_seeds(sweep.seeds, found)
     yield f"scenario {sweep.name} · {seeds} · {statistic} · sweep {sweep.digest[:8]}"
@@ -282,6 +290,8 @@ def _setting_name(path: str) -> str:
 
 
 def _value_label(value: object) -> str:
+    from splitbrain.search.campaign.sweep_text import format_setting
+
     return truncate_label(format_setting(value), _MAX_LABEL_LENGTH)
 
 
@@ -317,6 +327,8 @@ def _parse_quantities(values: Sequence[Any]) -> list[float]:
 
 
 def _line_label(settings: Mapping[str, Any], first: str) -> str:
+    from splitbrain.search.campaign.sweep_text import format_setting
+
     others = (path for path in settings if path != first)
     return ", ".join(f"{_setting_name(path)}={format_setting(settings[path])}" for path in others)
 
