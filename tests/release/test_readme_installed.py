@@ -74,6 +74,10 @@ def test_readme_examples_run(installer, source, extras, tmp_path, tmp_path_facto
                 continue
             print("$", line)
             done = run("sh", "-c", line, cwd=folder, **variables)
+            if "--plot" in line and "plot" not in extras:
+                assert done.returncode == 2, done.stdout + done.stderr
+                assert "install the extra 'plot'" in done.stderr
+                done = run("sh", "-c", re.sub(r" --plot \S+", "", line), cwd=folder, **variables)
             code = re.search(r"# exit (\d)", line)
             assert done.returncode == int(code[1] if code else 0), done.stdout + done.stderr
             assert "Traceback" not in done.stderr
