@@ -118,7 +118,7 @@ const label = (pen, { name, x, y, size, role, term, leader, up, paused }) => {
 topology.legend = () => {
   const parts = sb.letters(sb.run.nodes.map((_, node) => sb.role(node, sb.cursor).role));
   if (sb.run.series?.coverage) parts.push('green: knows a rumor');
-  if (sb.run.nodes.some(isRemoved)) parts.push('grey: removed (knows it, but has stopped spreading it)');
+  if (sb.run.nodes.some(isRemoved)) parts.push('grey: removed (no longer spreads the rumor)');
   if (sb.run.series?.suspicion) parts.push('dashed arrow: presumes dead');
   if (sb.run.nodes.some((_, node) => hasTimers(node) && sb.timers(node, sb.cursor).length)) parts.push('arcs: pending timers');
   if (sb.flying(sb.cursor).length) parts.push('open arrow: still in flight at the end');
