@@ -72,6 +72,8 @@ def test_readme_examples_run(installer, source, extras, tmp_path, tmp_path_facto
         for line in lines:
             if line.startswith("splitbrain serve"):  # it runs until Ctrl-C
                 continue
+            if line == "splitbrain reproduce":  # `make test-long` runs it all, at full size
+                line += " commit --quick"
             print("$", line)
             done = run("sh", "-c", line, cwd=folder, **variables)
             if "--plot" in line and "plot" not in extras:
