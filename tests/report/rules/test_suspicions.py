@@ -326,6 +326,13 @@ def test_time_to_notice_runs_from_the_earliest_partition_to_the_last_suspicion()
     ]
 
 
+def test_time_to_notice_is_omitted_if_the_monitor_was_down_meanwhile():
+    faults = [CUT, fault("crash", "n1", 120, 180)]
+    assert suspicions(HASTY, CALM, faults=faults, trace=False) == [
+        "200–300 n1 suspects n2 across the partition (hasty, then calm)"
+    ]
+
+
 def test_three_compared_detectors_need_nine_lines_to_keep_one_each():
     steps = [HASTY, CALM, at(400, "n1", Suspect("n2", "lazy"))]
     run = play(*steps, faults=[fault("pause", "n3", ms, ms + 10) for ms in (500, 600, 700, 900)])

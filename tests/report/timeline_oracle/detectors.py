@@ -79,13 +79,18 @@ def initial_suspicion(run, line, pairs, order):
         assert all(trust["t"] < row["t"] for trust in trusts)
 
 
-@sentence(r"the partition is noticed within ([^;]*)")
-def partition_by_detector(run, line, clauses):
+@sentence(r"(?:the partition is noticed|([^;]* suspects? [^;]*)) within ([^;]*)")
+def partition_by_detector(run, line, pairs, clauses):
     rows = [s for s in suspicions(run, line, False) if s not in mistakes(run, line)]
     rows = [row for row in rows if run.is_cut(row["node"], row["peer"], row["t"])]
+    if pairs:
+        rows = check_pairs(pairs, rows)
 
     def delay_of(row):
-        return row["t"] - partition_behind(run, row)
+        since = partition_behind(run, row)
+        restarts = [one["t"] for one in run.of_kind("recover") if one["node"] == row["node"]]
+        assert not any(since < at <= row["t"] for at in restarts), "includes a monitor's downtime"
+        return row["t"] - since
 
     for delay, name in (clause.removesuffix(")").split(" (") for clause in clauses.split(", ")):
         assert is_span(delay, [max(delay_of(row) for row in rows if row["detector"] == name)])

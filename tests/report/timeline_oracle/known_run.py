@@ -97,6 +97,9 @@ class KnownRun:
                 found[number] = {"t": at, "node": node, "value": {"$": name}, "end": inf}
                 if self.is_down(node, {"id": sum(event["t"] <= at for event in self.events)}):
                     found[number] |= {"end": at, "outcome": "fail"}
+                else:  # it waits for a paused node, and is lost if that crashes
+                    crashes = [one["t"] for one in self.of_kind("crash") if one["node"] == node]
+                    found[number]["lost"] = min((t for t in crashes if t >= at), default=inf)
             elif number in found:
                 found[number]["t"] = at
         for event in self.events:

@@ -118,7 +118,8 @@ def assert_lengths(lasting, periods):
 @sentence(r"no (\w+)(?: at NODES)? succeedsLASTING(?: \((\d+) times\))?" + IDLE + UNASKED)
 def outage(run, line, name, names, lasting, times, idle, unasked):
     if unasked:
-        assert is_span(unasked, [run.now - max(one["end"] for one in run.replies())])
+        last_pending = max(one.get("lost", one["end"]) for one in run.replies())
+        assert is_span(unasked, [run.now - last_pending])
     periods = silences(line, requests(run, name, names))
     assert_lengths(lasting, mostly_idle(run, periods) if idle else periods)
     assert int(times or 1) <= len({start for start, _ in periods})
