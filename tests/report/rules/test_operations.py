@@ -216,6 +216,8 @@ def test_page_lets_the_server_stand_for_a_pinned_client(request_, outcome, value
         ({"$": "ChangeMembership", "changes": ["x"], "how": 1}, (None, "ChangeMembership(x)")),
         ({"$": "ChangeMembership", "node": "n1"}, (None, "ChangeMembership(n1)")),
         ({"$": "Edit", "changes": ["x"], "how": 1}, ("Edit", "Edit(x, 1)")),
+        ({"$": "Move", "read": [], "write": {}, "add": {"k": 1}}, (None, "Move(add={k: 1})")),
+        ({"$": "Move", "read": ["k"], "write": {}, "add": {}}, (None, "Move(k)")),
         ("$5", ("str", "str")),
     ],
 )

@@ -90,6 +90,18 @@ def format_value(value: object) -> str:
     return format_data(as_data(value))
 
 
+def format_traced_call(call: dict[str, Any]) -> str:
+    """Format a traced call. Name its arguments if an empty one would leave a gap among them."""
+    fields = {name: value for name, value in call.items() if name != "$"}
+    given = {name: value for name, value in fields.items() if value not in (None, [], {})}
+    names = list(fields)
+    up_to_last = names[: max(map(names.index, given), default=0)]
+    if not any(fields[name] in ([], {}) for name in up_to_last):
+        return format_data(call)
+    arguments = ", ".join(f"{name}={_format_in_full(value, 2)}" for name, value in given.items())
+    return f"{call['$']}({shorten(arguments)})"
+
+
 def format_result(value: object) -> str:
     """Format an operation's result of any type, shortened if need be; "" for None."""
     data = as_data(value)
