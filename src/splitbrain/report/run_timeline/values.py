@@ -91,7 +91,11 @@ def format_value(value: object) -> str:
 
 
 def format_traced_call(call: dict[str, Any]) -> str:
-    """Format a traced call. Name its arguments if an empty one would leave a gap among them."""
+    """Format a call from a trace's JSON, with positional arguments where they are readable.
+
+    An empty collection before a given argument would print as ``Transact(, …, …)``. Such a call
+    gets keyword arguments instead: ``Transact(add={k: 1})``.
+    """
     fields = {name: value for name, value in call.items() if name != "$"}
     given = {name: value for name, value in fields.items() if value not in (None, [], {})}
     names = list(fields)
