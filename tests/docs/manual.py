@@ -151,7 +151,7 @@ def without_figures(text: str) -> str:
     """Remove what differs between runs on real nodes: the nodes, the numbers and the alignment."""
     text = re.sub(r"\.dev\d+", "", text)  # the manual shows a release's version
     text = re.sub(r"n\d+(?:(?:, ?|–)n\d+)*", "n", text)
-    text = re.sub(r"\d+(?:\.\d+)?", "0", text)
+    text = re.sub(r"\d+(?:,\d{3})*(?:\.\d+)?", "0", text)
     return "\n".join(" ".join(line.split()) for line in text.splitlines())
 
 
