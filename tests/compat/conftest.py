@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 
 from splitbrain.scenarios.process.class_loading import clear_class_cache
-from tests.compat.support import RELEASES, copy_stored
+from tests.compat.support import ALL_RELEASES, RELEASES, copy_stored
 
-collect_ignore = [*RELEASES]  # The pytest files in there are fixtures.
+collect_ignore = [*ALL_RELEASES]  # The pytest files in there are fixtures.
 
 
 @pytest.hookimpl(tryfirst=True)  # before tests/conftest.py assigns the tiers
@@ -27,10 +27,10 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
         if item.get_closest_marker("every_release"):
             continue
         params = item.callspec.params if hasattr(item, "callspec") else {}
-        if params.get("release") in RELEASES and item.get_closest_marker("slow"):
+        if params.get("release") in ALL_RELEASES and item.get_closest_marker("slow"):
             releases[item] = release = params["release"]
             oldest[item.function] = min(
-                oldest.get(item.function, release), release, key=RELEASES.index
+                oldest.get(item.function, release), release, key=ALL_RELEASES.index
             )
     for item, release in releases.items():
         if release != oldest[item.function]:

@@ -27,15 +27,31 @@ RELEASES = (
     "53a1f651",
     "4e94e5e5",
 )
-"""The commits of all releases, oldest first."""
-VERSIONS = {commit: f"0.{minor}" for minor, commit in enumerate(RELEASES, 1)}
-REDUCED = {"6e3e0986": "75ed3dd2", "53a1f651": "6e3e0986", "4e94e5e5": "53a1f651"}
+"""The commits of the releases that stored every kind of data, oldest first."""
+RELEASE_0_9 = "c9542188"
+"""Its fixtures are its public surface, and only the kinds of data that were new in it."""
+ALL_RELEASES = (*RELEASES, RELEASE_0_9)
+VERSIONS = {commit: f"0.{minor}" for minor, commit in enumerate(ALL_RELEASES, 1)}
+REDUCED = {
+    "6e3e0986": "75ed3dd2",
+    "53a1f651": "6e3e0986",
+    "4e94e5e5": "53a1f651",
+    RELEASE_0_9: "4e94e5e5",
+}
 """The releases whose folder has only what differs from that of another release."""
 UNCHANGED = "unchanged.txt"
 
 
+def surface_since(release: str) -> pytest.MarkDecorator:
+    """Run a test that needs no stored data for this release and all later ones."""
+    return pytest.mark.parametrize("release", ALL_RELEASES[ALL_RELEASES.index(release) :])
+
+
+every_surface = surface_since(ALL_RELEASES[0])
+
+
 def since(release: str) -> pytest.MarkDecorator:
-    """Restrict a test to the release that introduced a feature, and later ones."""
+    """Restrict a test of stored data to the release that introduced a feature, and later ones."""
     return pytest.mark.parametrize("release", RELEASES[RELEASES.index(release) :])
 
 
@@ -72,7 +88,7 @@ def stored_files(release: str) -> dict[str, Path]:
         for path in folder.rglob("*")
         if path.is_file() and "__pycache__" not in path.parts
     }
-    if release in REDUCED:
+    if (HERE / release / UNCHANGED).exists():
         earlier = stored_files(REDUCED[release])
         for name in (HERE / release / UNCHANGED).read_text().splitlines():
             files[name] = earlier[name]

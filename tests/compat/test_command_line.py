@@ -14,6 +14,7 @@ from tests.compat.support import (
     RELEASES,
     cli,
     cli_json,
+    every_surface,
     missing,
     recorded,
     since,
@@ -46,6 +47,7 @@ def check_parameter(old: Json | None, new: Json, name: str) -> None:
         assert missing({"many", "repeated"} & old.keys(), new) == [], name
 
 
+@every_surface
 def test_commands_accept_the_same_parameters(release: str) -> None:
     # click caches each help option with the names of the first context that asks for it.
     context = click.Context(main, info_name="splitbrain", **main.context_settings)

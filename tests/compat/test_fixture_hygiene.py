@@ -7,11 +7,12 @@ import re
 
 import pytest
 
-from tests.compat.support import HERE
+from tests.compat.support import HERE, every_surface
 
 pytestmark = pytest.mark.moderate
 
 
+@every_surface
 def test_fixtures_contain_no_machine_paths_or_private_keys(release: str) -> None:
     for path in (HERE / release).rglob("*"):
         if path.is_file() and path.suffix != ".pyc":

@@ -11,6 +11,7 @@ import pytest
 
 from tests.compat.support import (
     HERE,
+    every_surface,
     missing,
     recorded,
 )
@@ -22,12 +23,14 @@ pytestmark = pytest.mark.moderate
 ROOT = HERE.parents[1]
 
 
+@every_surface
 def test_make_targets_exist(release: str) -> None:
     lines = (ROOT / "Makefile").read_text(encoding="utf-8").splitlines()
     targets = [line.partition(":")[0] for line in lines]
     assert missing(recorded(release, "commands")["make"], targets) == []
 
 
+@every_surface
 def test_extras_and_entry_points_exist(release: str) -> None:
     commands = recorded(release, "commands")
     project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]

@@ -8,11 +8,11 @@ from pkgutil import resolve_name
 import pytest
 
 from splitbrain.protocols.consensus.raft.server import RaftServer
-from tests.compat.support import recorded, since
+from tests.compat.support import recorded, surface_since
 from tests.compat.tools import introspection
 from tests.compat.tools.signatures import broken_calls, with_current_keywords
 
-pytestmark = [pytest.mark.moderate, since("d67757be")]
+pytestmark = [pytest.mark.moderate, surface_since("d67757be")]
 
 
 def incompatibilities(cls: type, name: str, arguments: str | None) -> Iterator[str]:

@@ -14,10 +14,11 @@ from typing import Any
 import pytest
 
 from tests.compat.support import (
-    RELEASES,
+    ALL_RELEASES,
+    every_surface,
     missing,
     recorded,
-    since,
+    surface_since,
 )
 from tests.compat.tools import introspection
 from tests.compat.tools.introspection import Json
@@ -45,6 +46,7 @@ def incompatibilities(entry: Json, value: Any) -> Iterator[str]:
 
 @pytest.mark.slow
 @pytest.mark.every_release
+@every_surface
 def test_public_names_accept_the_same_uses(release: str) -> None:
     problems = []
     for path, entries in recorded(release, "names").items():
@@ -58,7 +60,7 @@ def test_public_names_accept_the_same_uses(release: str) -> None:
     assert not problems, "\n".join(problems)
 
 
-@since("4b29ed2")
+@surface_since("4b29ed2")
 def test_every_module_path_resolves(release: str) -> None:
     assert [path for path in recorded(release, "modules") if find_spec(path) is None] == []
 
@@ -66,7 +68,7 @@ def test_every_module_path_resolves(release: str) -> None:
 @pytest.mark.slow
 def test_every_module_path_imports(workdir: Path) -> None:
     modules = dict.fromkeys(
-        path for release in RELEASES[1:] for path in recorded(release, "modules")
+        path for release in ALL_RELEASES[1:] for path in recorded(release, "modules")
     )
     paths = [path for path in modules if not path.endswith(".__main__")]
     subprocess.run([sys.executable, "-c", f"import {', '.join(paths)}"], check=True)

@@ -18,7 +18,8 @@ from splitbrain.protocols.machines.kv import Put
 from splitbrain.scenarios.live.session import Session
 from splitbrain.scenarios.loader import load
 from tests.compat.support import (
-    RELEASES,
+    ALL_RELEASES,
+    every_surface,
     missing,
     read_jsonl,
     recorded,
@@ -33,7 +34,7 @@ pytestmark = pytest.mark.moderate
 def all_routes() -> Json:
     """Merge the routes of all releases, so that one server can answer for them all."""
     merged: Json = {}
-    for release in RELEASES:
+    for release in ALL_RELEASES:
         for group in ("http", "POST /do", "grpc metadata", "GET /metrics"):
             for name, value in recorded(release, "routes")[group].items():
                 known = merged.setdefault(group, {}).setdefault(name, value)
@@ -42,6 +43,7 @@ def all_routes() -> Json:
     return merged
 
 
+@every_surface
 def test_grpc_services_and_fields_keep_their_names_and_numbers(release: str) -> None:
     modules = [import_module(path) for path in recorded(release, "names") if path.endswith("_pb2")]
     services, messages = introspection.describe_protos(modules)

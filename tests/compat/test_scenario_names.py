@@ -22,6 +22,7 @@ from tests.compat.support import (
     RELEASES,
     cli,
     cli_json,
+    every_surface,
     missing,
     recorded,
 )
@@ -57,6 +58,7 @@ def names(release: str) -> Json:
     return recorded(release, "commands")["names"]
 
 
+@every_surface
 def test_schema_keeps_its_keys_checks_and_metrics(release: str, names: Json) -> None:
     expected = [
         (parent + key if key[0] == "=" else f"{parent}.{key}").removeprefix("(top).")
@@ -68,6 +70,7 @@ def test_schema_keeps_its_keys_checks_and_metrics(release: str, names: Json) -> 
     assert missing(expected, introspection.scenario_paths(json.loads(cli("schema").stdout))) == []
 
 
+@every_surface
 def test_protocols_keep_their_parameters_events_and_roles(release: str) -> None:
     for name, protocol in recorded(release, "commands")["protocols"].items():
         spec = spec_of(resolve_name(protocol["class"]))

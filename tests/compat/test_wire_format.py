@@ -21,7 +21,7 @@ from splitbrain.scenarios.process.registry import resolve
 from tests.compat.support import (
     missing,
     recorded,
-    since,
+    surface_since,
 )
 
 pytestmark = pytest.mark.moderate
@@ -31,7 +31,7 @@ ADDED_DURABLE = {"ChainServer": ("set_back_us",)}
 """Durable fields added since. Each protocol has a test that a store without them opens."""
 
 
-@since("4b29ed2")
+@surface_since("4b29ed2")
 def test_value_classes_keep_their_numbers(release: str) -> None:
     for path, (number, signature) in recorded(release, "classes")["values"].items():
         assert Codec([resolve_name(path)]).names.get(number) == signature, path
@@ -55,7 +55,7 @@ def test_assumptions_of_release_0_6_decode_without_resets() -> None:
     assert Codec([Assumptions]).decode(data) == Assumptions(crashes="stop", max_fsync=7)
 
 
-@since("4b29ed2")
+@surface_since("4b29ed2")
 def test_processes_keep_their_names_and_fields(release: str) -> None:
     """Disks store durable fields by name; traces and recordings also store the others."""
     for path, fields in recorded(release, "classes")["processes"].items():
@@ -79,7 +79,7 @@ def class_numbers(process: str) -> frozenset[int]:
 
 @pytest.mark.slow
 @pytest.mark.every_release
-@since("4b29ed2")
+@surface_since("4b29ed2")
 def test_clients_and_seeded_bugs_decode_the_same_classes(release: str) -> None:
     classes = recorded(release, "classes")
     signatures = dict(classes["values"].values())

@@ -39,6 +39,7 @@ OLD_VERSIONS = {
     "6e3e0986": "0.6.0",
     "53a1f651": "0.7.0",
     "4e94e5e5": "0.8.0",
+    "c9542188": "0.9.0",
 }
 """The commit of each old release, and the version that its nodes report; 0.2 reports none."""
 WRITES = 20

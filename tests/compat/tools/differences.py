@@ -9,9 +9,9 @@ from pathlib import Path
 from typing import Any
 
 from tests.compat.support import (
+    ALL_RELEASES,
     HERE,
     REDUCED,
-    RELEASES,
     UNCHANGED,
     read_json,
     recorded,
@@ -24,7 +24,7 @@ def reduce_json(release: str, name: str) -> None:
     path = HERE / release / f"{name}.json"
     new, old = read_json(path), recorded(REDUCED[release], name)
     if name == "modules":  # each path is tested on its own
-        earlier = RELEASES[1 : RELEASES.index(release)]
+        earlier = ALL_RELEASES[1 : ALL_RELEASES.index(release)]
         known = {module for one in earlier for module in recorded(one, name)}
         write_json(path, [module for module in new if module not in known])
     else:

@@ -1,0 +1,3 @@
+protocol: two-phase-commit
+nemesis: auto
+checks: auto

@@ -1,0 +1,1 @@
+- {at: 5s, until: 25s, crash: n2}

@@ -1,0 +1,1 @@
+- {at: 40s, until: 41s, crash: leader}

@@ -1,0 +1,2 @@
+- at: 500ms
+  crash: {random: 2}

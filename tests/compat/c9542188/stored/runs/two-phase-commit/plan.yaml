@@ -1,0 +1,1 @@
+- {at: 2s, until: 4s, crash: n2}
