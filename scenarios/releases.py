@@ -264,6 +264,21 @@ class Release(NamedTuple):
         """Whether a generated run is repeated for longer if it ends before an excused detection."""
         return self >= (0, 9)
 
+    @property
+    def fits_activity_to_faults(self) -> bool:
+        """Whether the activity of ``checks: auto`` meets the faults without distorting results."""
+        return self >= (1, 0)
+
+    @property
+    def demands_service(self) -> bool:
+        """Whether ``checks: auto`` and ``fuzz-raft`` demand service under faults that last."""
+        return self >= (1, 0)
+
+    @property
+    def replays_old_messages(self) -> bool:
+        """Whether ``nemesis: auto`` delivers old messages, and ``fuzz-2pc`` tests AC4."""
+        return self >= (1, 0)
+
 
 def _release_of(version: object) -> Release | None:
     found = _VERSION.fullmatch(str(version))
