@@ -6,12 +6,12 @@ from splitbrain.scenarios.checks.checker_inputs import only_spreads_data
 from splitbrain.scenarios.checks.contracts import DETECTOR
 from splitbrain.scenarios.checks.deadline_advice import deadline_us, round_up
 from splitbrain.scenarios.checks.registry import CHECKS
-from splitbrain.scenarios.completion.activity import activity_for, lacks_activity, needed_parameters
 from splitbrain.scenarios.completion.conditions import conditions_of
-from splitbrain.scenarios.completion.guarantees import guarantees_of
+from splitbrain.scenarios.completion.guarantees import activity_for, guarantees_of
 from splitbrain.scenarios.completion.short_scenarios import read_short
-from splitbrain.scenarios.model import AUTO, Scenario
-from splitbrain.scenarios.process.core_protocols import GOSSIP_HEARTBEAT, CoreProtocol, core_of
+from splitbrain.scenarios.model import AUTO, Scenario, has_auto
+from splitbrain.scenarios.process.core_protocols import GOSSIP_HEARTBEAT
+from splitbrain.scenarios.process.profiles import Profile, profile_of_kinds
 from splitbrain.scenarios.reading.scenario import read_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.units import format_duration
@@ -27,25 +27,25 @@ def advice_for(run: RunResult) -> list[str]:
     scenario = run.scenario
     if scenario.protocol == GOSSIP_HEARTBEAT.name and not run.checks:
         return _gossip_detector_checks(scenario)
-    core = None if scenario.kinds.named else core_of(scenario.right.classes[0])
-    has_auto_checks = scenario.completion and scenario.completion.written.get("checks") == AUTO
-    if core is None or has_auto_checks or run.verdict.verdict != "unknown":
+    profile = profile_of_kinds(scenario.right)
+    has_auto_checks = scenario.completion and has_auto(scenario.completion.written.get("checks"))
+    if profile is None or has_auto_checks or run.verdict.verdict != "unknown":
         return []
     if not scenario.checks:
         return _auto_checks(scenario)
     if all(result.verdict != "unknown" for _, result in run.checks):
         return []
-    is_idle = lacks_activity(scenario.raw, core)
+    is_idle = profile.lacks_activity(scenario.raw)
     if is_idle and _wants_gossip_detector(scenario):
         # The bounds that were written for `gossip` may be far too short for that protocol.
         detector = read_scenario({**scenario.raw, "protocol": GOSSIP_HEARTBEAT.name, "checks": []})
         return [f"protocol: {GOSSIP_HEARTBEAT.name}", *_gossip_detector_checks(detector)]
-    if not _has_suitable_check(scenario, core):
+    if not _has_suitable_check(scenario, profile):
         return _auto_checks(scenario)
     if not is_idle:
         return []
-    sections = activity_for(scenario, core, conditions_of(scenario))
-    if needed := needed_parameters(scenario.raw, core):
+    sections = activity_for(scenario, profile, conditions_of(scenario))
+    if needed := profile.missing_parameters(scenario.raw):
         sections["parameters"] = {**scenario.parameters, **needed}
     return [f"{key}: {format_flow(value)}" for key, value in sections.items()]
 
@@ -94,9 +94,9 @@ def _gossip_detector_checks(scenario: Scenario) -> list[str]:
     return lines
 
 
-def _has_suitable_check(scenario: Scenario, core: CoreProtocol) -> bool:
+def _has_suitable_check(scenario: Scenario, profile: Profile) -> bool:
     """Return whether a check is one of the guarantees, or reads the same observations as one."""
-    guarantees = guarantees_of(scenario, core, conditions_of(scenario))
+    guarantees = guarantees_of(scenario, profile, conditions_of(scenario))
     return any(
         check is wanted or (wanted.contract is not None and check.contract is wanted.contract)
         for check in (CHECKS[spec.id] for spec in scenario.checks)

@@ -33,6 +33,11 @@ AUTO_NOT_LOADED = (
 )
 
 
+def has_auto(checks: object) -> bool:
+    """Return whether the value of the key ``checks`` is ``auto``, or a list with that item."""
+    return checks == AUTO or (isinstance(checks, list | tuple) and AUTO in checks)
+
+
 def failure_domains(topology: Topology) -> dict[str, dict[str, tuple[NodeId, ...]]]:
     """Return a topology's racks, zones and regions with their nodes, for use as fault targets."""
     return {

@@ -7,7 +7,6 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 
-from splitbrain.scenarios.checks.activity_hints import activity_line, core_of_kinds
 from splitbrain.scenarios.checks.bound_hints import bound_origin, with_bound_key
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.guarantees import MAIN_RULES, name_guarantee
@@ -17,6 +16,7 @@ from splitbrain.scenarios.model import AUTO
 from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
 from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.process.plugins import installed_plugins
+from splitbrain.scenarios.process.profiles import profile_of_kinds
 from splitbrain.sim.check.consistency_models import MODELS
 from splitbrain.sim.validation import FieldError, format_flow
 
@@ -50,12 +50,10 @@ class CheckHints:
     Attributes:
         kinds: The scenario's protocols.
         raw: The scenario's data.
-        duration_us: The length of the run, if it is known.
     """
 
     kinds: Kinds
     raw: Mapping[str, object] = field(default_factory=dict)
-    duration_us: int | None = None
 
     def unknown_check_error(
         self, name: object, entries: Sequence[object] = (), given: object = None
@@ -63,13 +61,13 @@ class CheckHints:
         """Build the error for an unknown name, with its ``given`` parameters, among ``entries``."""
         if any(plugin.name == name for plugin in installed_plugins()):
             return CHECKS.unknown(name, self._suitable, CHECKS.what)  # it is in the wrong group
+        if name == AUTO:
+            return FieldError(name, self.allowed, hint=self._why_auto_is_refused)
         meant = self._suggestion(str(name), with_bound_key(given or {}))
         hints = [meant] if meant else []
         if self._auto_hint:
             hints.append(f"Or {self._auto_hint}" if meant else self._auto_hint)
         hint = " ".join(hints)
-        if name == AUTO and len(entries) > 1 and hint:
-            hint = f"auto cannot be combined with other checks: remove it, or {self._auto_hint}"
         if others := [other for other in map(_name_of, entries) if self.cannot_apply(other)]:
             remark = f"{others[0]} is a check of other protocols, so remove it too"
             hint = f"{hint} ({remark})" if hint else remark
@@ -85,9 +83,8 @@ class CheckHints:
         if value != AUTO:
             error = self.unknown_check_error(value)
             return FieldError(value, f"a list, each item {error.allowed}", hint=error.hint)
-        names = ", ".join(core.name for core in CORE_PROTOCOLS)
-        hint = f"auto knows the guarantees of the core protocols only ({names}), so list the checks"
-        return FieldError(value, f"a list, each item {self.allowed}", hint=hint)
+        allowed = f"a list, each item {self.allowed}"
+        return FieldError(value, allowed, hint=self._why_auto_is_refused)
 
     def cannot_apply(self, name: object) -> bool:
         """Return whether a bundled check is known to reach no verdict on the protocol."""
@@ -131,19 +128,24 @@ class CheckHints:
         return all(module.startswith("splitbrain.protocols.") for module in modules)
 
     @property
+    def _why_auto_is_refused(self) -> str:
+        if profile_of_kinds(self.kinds):
+            return (
+                "auto takes no options, so write `checks: auto`; to change one of its checks, list "
+                "that check beside it, as in `checks: [auto, {NAME: {bound: 3s}}]`"
+            )
+        names = ", ".join(core.name for core in CORE_PROTOCOLS)
+        return f"auto knows the guarantees of the core protocols only ({names}), so list the checks"
+
+    @property
     def _auto_hint(self) -> str:
-        core = core_of_kinds(self.kinds)
-        if core is None:
+        profile = profile_of_kinds(self.kinds)
+        if profile is None:
             return ""
         hint = "write `checks: auto` for the protocol's own guarantees"
-        needs = []
-        if core.activity_key and not {core.activity_key, "simpy"} & self.raw.keys():
-            hint += " and the activity that they need"
-            needs.append(f"`{activity_line(self.kinds, self.duration_us)}`")
-        parameters = self.raw.get("parameters") or {}
-        if core.registered == "rumor" and isinstance(parameters, Mapping) and "k" not in parameters:
-            needs.append("the parameter `k: null`, which keeps a rumor spreading")
-        return f"{hint}; with listed checks, add {' and '.join(needs)}" if needs else hint
+        if profile.lacks_activity(self.raw):
+            hint += " and the activity that they need; `checks: [auto, ...]` adds your own to them"
+        return hint
 
     def _suggestion(self, name: str, given: object) -> str:
         """Name the checks that may be meant, with the entries to write if they take parameters."""
@@ -165,7 +167,7 @@ class CheckHints:
             return question
         lines = (_entry_hint(check, given, needs_bound) for check in fitting)
         hint = f"{question} Then {'; or '.join(lines)}."
-        if needs_bound and "bound" not in given and core_of_kinds(self.kinds):
+        if needs_bound and "bound" not in given and profile_of_kinds(self.kinds):
             hint += " If you omit the bound, it is derived where possible."
         return hint
 

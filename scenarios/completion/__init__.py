@@ -20,10 +20,12 @@ affect a replay.
 
 In reading order:
 
-* `short_scenarios` decides what is missing, and fills it in.
+* `short_scenarios` decides what is missing, and fills it in. It takes what is particular to a
+  protocol from that protocol's record in :mod:`splitbrain.scenarios.process.profiles`.
 * `conditions` summarizes the links and the faults.
-* `guarantees` says what each protocol promises under those conditions, and `detector_bounds`
-  finds the time bounds of a failure detector.
+* `guarantees` defines what a protocol promises under those conditions. `raft_guarantees` and its
+  three siblings derive that, and `detector_bounds` finds the time bounds of a failure detector.
+* `auto_checks` merges the guarantees with the checks that the scenario lists.
 * `activity` gives a protocol something to do, and `default_size` chooses nodes and duration.
 * `unbounded_checks` edits the entries of ``checks``, and `sweeps` sums up a sweep's points.
 """

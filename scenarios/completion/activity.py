@@ -1,15 +1,13 @@
-"""The operations and parameters without which a core protocol's checks would test nothing."""
+"""The operations without which a core protocol's checks would test nothing."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from typing import Any
 
 from splitbrain.protocols.values import MS
 from splitbrain.scenarios.checks.deadline_advice import round_up
 from splitbrain.scenarios.completion.conditions import Conditions
 from splitbrain.scenarios.model import Scenario
-from splitbrain.scenarios.process.core_protocols import CoreProtocol
 from splitbrain.sim.units import format_duration
 
 Raw = dict[str, Any]
@@ -21,35 +19,13 @@ _STEADY_TRANSACTIONS = 8
 _RUMORS_UNDER_NEMESIS = 4
 
 
-def lacks_activity(raw: Mapping[str, Any], core: CoreProtocol) -> bool:
-    """Return whether nothing in a scenario's data would invoke the protocol's operations."""
-    # Raft's own operations only manage the cluster, so its `workload` replaces no clients.
-    return bool(core.activity_key) and all(
-        raw.get(key) in (None, []) for key in (core.activity_key, "simpy")
-    )
-
-
-def needed_parameters(raw: Mapping[str, Any], core: CoreProtocol) -> Raw:
-    """Return the parameters that the guarantees need, unless the scenario has chosen otherwise."""
-    given = raw.get("parameters") or {}
-    if core.registered != "rumor" or not isinstance(given, Mapping) or "k" in given:
-        return {}
-    # By default a site loses interest, and a partition can then end a rumor.
-    return {"mode": given.get("mode", "push-pull"), "k": None}
-
-
-def activity_for(scenario: Scenario, core: CoreProtocol, conditions: Conditions) -> Raw:
-    """Return the section that keeps the protocol busy while the faults strike."""
-    sections = {"raft": _traffic, "rumor": _rumors, "two-phase-commit": _transactions}
-    return {core.activity_key: sections[core.registered](scenario, conditions)}
-
-
 def _roughly(time_us: int) -> str:
     """Round a time up to one significant digit."""
     return format_duration(round_up(max(0, time_us - 1), digits=1))
 
 
-def _traffic(scenario: Scenario, conditions: Conditions) -> Raw:
+def raft_traffic(scenario: Scenario, conditions: Conditions) -> Raw:
+    """Return the section ``traffic`` for Raft."""
     # A write takes two round trips. A long run gets slower clients, so that it stays cheap.
     timeout_us = max(100 * MS, 8 * conditions.network.slowest_us)
     think_us = max(100 * MS, scenario.duration_us // 300)
@@ -61,7 +37,8 @@ def _traffic(scenario: Scenario, conditions: Conditions) -> Raw:
     }
 
 
-def _rumors(scenario: Scenario, conditions: Conditions) -> list[Raw]:
+def rumor_workload(scenario: Scenario, conditions: Conditions) -> list[Raw]:
+    """Return the section ``workload`` for gossip."""
     # Just before the first fault, so that the rumor has yet to spread when that begins.
     first_us = min((fault.at_us for fault in scenario.faults), default=0)
     call: Raw = {"at": format_duration(max(0, first_us - MS))}
@@ -86,7 +63,8 @@ def _rumors(scenario: Scenario, conditions: Conditions) -> list[Raw]:
     ]
 
 
-def _transactions(scenario: Scenario, conditions: Conditions) -> list[Raw]:
+def transaction_workload(scenario: Scenario, conditions: Conditions) -> list[Raw]:
+    """Return the section ``workload`` for two-phase commit."""
     coordinator, *others = scenario.nodes
     targets = (target for fault in scenario.faults for target in getattr(fault, "targets", ()))
     named = [target.name for target in targets]

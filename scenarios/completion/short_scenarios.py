@@ -6,28 +6,24 @@ A scenario is *short* if it lacks ``nodes``, ``duration`` or a bound that a chec
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from splitbrain.scenarios.checks.deadline_advice import deadline_us, round_up
-from splitbrain.scenarios.completion.activity import (
-    CLIENTS,
-    activity_for,
-    lacks_activity,
-    needed_parameters,
-)
+from splitbrain.scenarios.checks.deadline_advice import deadline_us
+from splitbrain.scenarios.completion.activity import CLIENTS
+from splitbrain.scenarios.completion.auto_checks import complete_checks
 from splitbrain.scenarios.completion.conditions import Conditions, conditions_of, repeats_until_end
 from splitbrain.scenarios.completion.default_size import (
     default_duration_us,
     default_nodes,
 )
-from splitbrain.scenarios.completion.guarantees import CHECKS_WITH_BOUNDS, Guarantee, guarantees_of
+from splitbrain.scenarios.completion.guarantees import activity_for, guarantees_of
 from splitbrain.scenarios.completion.unbounded_checks import lacks_bound, split_entry, with_bound
-from splitbrain.scenarios.model import AUTO, Completion, Omission, Scenario
-from splitbrain.scenarios.process.core_protocols import CoreProtocol, core_of
+from splitbrain.scenarios.model import AUTO, Completion, Scenario, has_auto
+from splitbrain.scenarios.process.profiles import Profile, profile_of
 from splitbrain.scenarios.process.registry import resolve
 from splitbrain.scenarios.reading.drawn_configurations import read_with_draw
 from splitbrain.scenarios.reading.scenario import read_scenario
@@ -53,47 +49,49 @@ def read_short(written: Raw, source: Path | None) -> Scenario:
     data = {key: value for key, value in written.items() if value is not None}
     data.setdefault("nodes", default_nodes(data))
     try:
-        core = core_of(resolve(written["protocol"]).cls)
+        profile = profile_of(resolve(written["protocol"]).cls)
     except FieldError:
         # A core protocol may be misspelled, so report every error except for the missing keys.
         _read_draft(data, None, source)
         raise
-    if core is None:
+    if profile is None:
         return read_with_draw(written, source)
     try:
-        return _complete(written, data, core, source)
+        return _complete(written, data, profile, source)
     except FieldError as error:
         if written.get("nodes") is not None:
             raise
         raise FieldErrors(_with_default_nodes(one, data["nodes"]) for one in error.errors) from None
 
 
-def _complete(written: Raw, data: Raw, core: CoreProtocol, source: Path | None) -> Scenario:
-    is_auto = data.get("checks") == AUTO
-    supplies_activity = is_auto and lacks_activity(data, core)
-    if is_auto and (needed := needed_parameters(data, core)):
+def _complete(written: Raw, data: Raw, profile: Profile, source: Path | None) -> Scenario:
+    is_auto = has_auto(data.get("checks"))
+    supplies_activity = is_auto and profile.lacks_activity(data)
+    if is_auto and (needed := profile.missing_parameters(data)):
         data["parameters"] = {**data.get("parameters", {}), **needed}
-    if supplies_activity and core.activity_key == "traffic":
+    if supplies_activity and profile.activity_key == "traffic":
         data["traffic"] = {"clients": CLIENTS}  # until we know more, for faults that name a client
     # The bounds decide the duration, and that decides the activity, on which a guarantee may rest.
     if "duration" not in data:
-        data["duration"] = format_duration(_default_duration_us(data, core, source))
-    draft = _read_draft(data, core, source)
+        data["duration"] = format_duration(_default_duration_us(data, profile, source))
+    draft = _read_draft(data, profile, source)
     conditions = conditions_of(draft)
     if supplies_activity:
-        data |= activity_for(draft, core, conditions)
-        draft = _read_draft(data, core, source)
+        data |= activity_for(draft, profile, conditions)
+        draft = _read_draft(data, profile, source)
 
-    guarantees = guarantees_of(draft, core, conditions)
-    omitted: list[Omission] = []
-    if is_auto:
-        data["checks"], omitted = _auto_checks(guarantees, draft, conditions)
-    elif "checks" in data:
-        data["checks"] = _with_derived_bounds(data["checks"], guarantees)
+    guarantees = guarantees_of(draft, profile, conditions)
+    entries, omitted = complete_checks(_items(data), guarantees, draft, conditions)
+    if "checks" in data:
+        data["checks"] = [entry.data for entry in entries]
     scenario = read_with_draw(data, source)
     assumed = {key: value for key, value in data.items() if value != written.get(key)}
-    derived = _derived_checks(written.get("checks"), data.get("checks", []))
-    raw = _without_untested_bounds(scenario, derived, conditions)
+    derived = [
+        index
+        for index, entry in enumerate(entries)
+        if entry.has_derived_bound and scenario.checks[index].id in _HOLD_EARLY
+    ]
+    raw = _without_untested_bounds(scenario, derived, conditions, written.get("checks"))
     completion = Completion(
         # The default name comes from the file's, which a sweep's workers do not know.
         written={"name": scenario.name, "title": scenario.title, **written},
@@ -120,27 +118,38 @@ def _with_default_nodes(error: FieldError, count: int) -> FieldError:
 # -- drafts ---------------------------------------------------------------------------------------
 
 
-def _read_draft(data: Raw, core: CoreProtocol | None, source: Path | None) -> Scenario:
+def _read_draft(data: Raw, profile: Profile | None, source: Path | None) -> Scenario:
     """Validate all that the user wrote, with placeholders for what is still unknown."""
     draft = dict(data)
     checks = data.get("checks")
-    if checks == AUTO:
-        del draft["checks"]
-    elif isinstance(checks, list):
-        draft["checks"] = [_with_draft_bound(entry, core) for entry in checks]
+    listed = {index: item for index, item in enumerate(_items(data)) if item != AUTO}
+    if checks == AUTO or isinstance(checks, list):
+        draft["checks"] = [_with_draft_bound(item, profile) for item in listed.values()]
     if "duration" not in data:
         draft["duration"] = _DRAFT_DURATION
         if isinstance(data.get("faults"), list):
             draft["faults"] = [_with_few_repetitions(entry) for entry in data["faults"]]
         if isinstance(data.get("nemesis"), Mapping) and "stop" not in data["nemesis"]:
             del draft["nemesis"]  # its faults would spread over the whole year
-    return read_scenario(draft, source)
+    try:
+        return read_scenario(draft, source)
+    except FieldError as error:
+        raise FieldErrors(_at_written_index(one, list(listed)) for one in error.errors) from None
 
 
-def _with_draft_bound(entry: Any, core: CoreProtocol | None) -> Any:
+def _at_written_index(error: FieldError, indexes: Sequence[int]) -> FieldError:
+    """Point an error in a draft's ``checks``, which lack the item ``auto``, at the written item."""
+    match error.path:
+        case ("checks", int(index), *rest) if indexes:
+            path = ("checks", indexes[index], *rest)
+            return FieldError(error.given, error.allowed, path=path, hint=error.hint)
+    return error
+
+
+def _with_draft_bound(entry: Any, profile: Profile | None) -> Any:
     """Fill in a bound that may be derived. The parser reports the lack of any other."""
     name, _ = split_entry(entry)
-    is_derived = core is None or name in CHECKS_WITH_BOUNDS[core.registered]
+    is_derived = profile is None or name in profile.checks_with_bounds
     return with_bound(entry, _DRAFT_BOUND_US) if is_derived and lacks_bound(entry) else entry
 
 
@@ -151,16 +160,16 @@ def _with_few_repetitions(entry: Any) -> Any:
     return {**entry, count_key: _REPETITIONS}
 
 
-def _default_duration_us(data: Raw, core: CoreProtocol, source: Path | None) -> int:
-    draft = _read_draft(data, core, source)
+def _default_duration_us(data: Raw, profile: Profile, source: Path | None) -> int:
+    draft = _read_draft(data, profile, source)
     # The faults of `nemesis: auto` fill the duration, and it adds the time to recover by itself.
     if draft.nemesis == AUTO:
         draft = replace(draft, nemesis=None)
     conditions = conditions_of(draft)
-    listed = [split_entry(entry)[0] for entry in _listed(data) if lacks_bound(entry)]
+    listed = [split_entry(entry)[0] for entry in _items(data) if lacks_bound(entry)]
     guarantees = [
         replace(guarantee, is_in_auto=True) if guarantee.check in listed else guarantee
-        for guarantee in guarantees_of(draft, core, conditions)
+        for guarantee in guarantees_of(draft, profile, conditions)
     ]
     duration_us = default_duration_us(draft, conditions, guarantees, "nemesis" in data)
     if isinstance(nemesis := data.get("nemesis"), Mapping) and "stop" not in nemesis:
@@ -173,90 +182,16 @@ def _default_duration_us(data: Raw, core: CoreProtocol, source: Path | None) -> 
 # -- checks ---------------------------------------------------------------------------------------
 
 
-def _listed(data: Raw) -> list[Any]:
+def _items(data: Raw) -> list[Any]:
+    """Return the items of ``checks``. The parser reports any other value than a list or auto."""
     checks = data.get("checks")
+    if checks == AUTO:
+        return [AUTO]
     return checks if isinstance(checks, list) else []
 
 
-def _entry(guarantee: Guarantee) -> Any:
-    if not guarantee.bound_us:
-        return guarantee.check
-    options = {"detector": guarantee.detector} if guarantee.detector else {}
-    return with_bound({guarantee.check: options}, guarantee.bound_us)
-
-
-def _auto_checks(
-    guarantees: Iterable[Guarantee], draft: Scenario, conditions: Conditions
-) -> tuple[list[Any], list[Omission]]:
-    """Return the entries of ``checks``, and the guarantees that are left out."""
-    chosen: dict[tuple[str, str], Guarantee] = {}  # by check and detector
-    omitted: list[Omission] = []
-    # A transaction's deadline counts from its start, if that is after the faults.
-    first_call_us = min((item.at_us for item in draft.workload), default=0)
-    start_us = max(conditions.faults_end_us, first_call_us)
-    for guarantee in guarantees:
-        if not guarantee.is_in_auto:
-            continue
-        why = guarantee.unless
-        due_us = start_us + guarantee.bound_us
-        is_too_short = guarantee.bound_us and due_us >= draft.duration_us
-        # A protocol with nothing else to check keeps the check, which then asks for a longer run.
-        has_safety = any(not other.bound_us for other in chosen.values())
-        if not why and is_too_short and has_safety and not conditions.nemesis_us:
-            needed = format_duration(round_up(due_us, digits=2))
-            bound = format_duration(guarantee.bound_us)
-            why = f"the run ends before its time bound of {bound}; that needs `duration: {needed}`"
-        key = guarantee.check, guarantee.detector
-        if not why:
-            chosen[key] = guarantee
-        elif key in chosen:
-            omitted.append(Omission(f"the time bound of {guarantee.check}", why))
-        else:
-            of_detector = f" of {guarantee.detector}" if guarantee.detector else ""
-            omitted.append(Omission(guarantee.check + of_detector, why))
-    return [_entry(guarantee) for guarantee in chosen.values()], list(dict.fromkeys(omitted))
-
-
-def _with_derived_bounds(entries: Sequence[Any], guarantees: Sequence[Guarantee]) -> list[Any]:
-    """Add its bound to each listed check that requires one, or raise FieldErrors."""
-    checks, errors = [], []
-    for index, entry in enumerate(entries):
-        if not lacks_bound(entry):
-            checks.append(entry)
-            continue
-        name, options = split_entry(entry)
-        detector = options.get("detector")
-        known = [
-            guarantee
-            for guarantee in guarantees
-            if guarantee.check == name and (not detector or guarantee.detector in ("", detector))
-        ]
-        reasons = [guarantee.unless for guarantee in known if guarantee.unless]
-        if not reasons:
-            checks.append(with_bound(entry, max(guarantee.bound_us for guarantee in known)))
-            continue
-        allowed = f'a duration, such as {name}: {{bound: "10s"}}'
-        hint = f"add this key; it cannot be derived: {reasons[0]}"
-        path = (index, name) if isinstance(entry, Mapping) else (index,)
-        errors.append(FieldError(None, allowed, path=("checks", *path, "bound"), hint=hint))
-    if errors:
-        raise FieldErrors(errors)
-    return checks
-
-
-def _derived_checks(written: Any, entries: Sequence[Any]) -> list[int]:
-    """Return the indexes of the checks with a derived bound, that could hold before it expires."""
-    indexes = []
-    for index, entry in enumerate(entries):
-        name, options = split_entry(entry)
-        is_derived = "bound" in options and (written == AUTO or lacks_bound(written[index]))
-        if is_derived and name in _HOLD_EARLY:
-            indexes.append(index)
-    return indexes
-
-
 def _without_untested_bounds(
-    scenario: Scenario, derived: Sequence[int], conditions: Conditions
+    scenario: Scenario, derived: Sequence[int], conditions: Conditions, written_checks: object
 ) -> Mapping[str, Any]:
     """Leave a derived bound out of the data if the run may end before it expires.
 
@@ -273,5 +208,5 @@ def _without_untested_bounds(
             others = {key: value for key, value in options.items() if key != "bound"}
             checks[index] = {name: others} if others else name
             if not lacks_bound(checks[index]):  # an optional bound is derived only by `auto`
-                return {**scenario.raw, "checks": AUTO}
+                return {**scenario.raw, "checks": written_checks}
     return {**scenario.raw, "checks": checks}

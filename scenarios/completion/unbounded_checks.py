@@ -9,14 +9,14 @@ from collections.abc import Mapping
 from typing import Any
 
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
-from splitbrain.scenarios.model import AUTO, Scenario
+from splitbrain.scenarios.model import Scenario, has_auto
 from splitbrain.sim.units import format_duration
 
 
 def is_short(raw: Mapping[str, Any]) -> bool:
     """Return whether a scenario's data leaves out something that must be derived or refused."""
     checks = raw.get("checks")
-    if checks == AUTO or raw.get("nodes") is None or raw.get("duration") is None:
+    if has_auto(checks) or raw.get("nodes") is None or raw.get("duration") is None:
         return True
     return isinstance(checks, list) and any(map(lacks_bound, checks))
 
@@ -46,7 +46,7 @@ def with_bound(entry: object, bound_us: int) -> dict[str, Any]:
 def checks_with_bounds(scenario: Scenario) -> list[Any]:
     """Return a scenario's ``checks`` with every bound written, so that no edit can change one."""
     entries = scenario.raw.get("checks", [])
-    if entries == AUTO and scenario.completion is not None:
+    if has_auto(entries) and scenario.completion is not None:
         entries = scenario.completion.assumed["checks"]
     if not any(map(lacks_bound, entries)):
         return list(entries)

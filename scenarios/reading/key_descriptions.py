@@ -24,7 +24,7 @@ SCENARIO = {
     "traffic": "Simulated clients, which send requests over the network.",
     "faults": "The faults to inject in every run.",
     "nemesis": "Random faults drawn from the seed: `auto`, or your own settings.",
-    "checks": "The properties that must hold, or `auto` for a core protocol's own guarantees.",
+    "checks": "The properties that must hold. `auto` stands for a core protocol's guarantees.",
     "metrics": "The measurements to report.",
     "duration": "The simulated time of a run, after the start-up of any servers. "
     "Default for a core protocol: long enough to recover from the last fault.",

@@ -16,7 +16,7 @@ from splitbrain.protocols.clients.session_client import SessionClient
 from splitbrain.protocols.derived_defaults import fix_defaults
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
-from splitbrain.scenarios.checks.activity_hints import activity_line
+from splitbrain.scenarios.checks.activity_hints import activity_hint
 from splitbrain.scenarios.checks.check_hints import CheckHints
 from splitbrain.scenarios.checks.parse import check_names, parse_checks
 from splitbrain.scenarios.checks.sometimes_assertions import parse_coverage_conditions
@@ -137,7 +137,7 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
     if not release.derives_timing:
         values["traffic"] = fix_defaults(context.traffic)
     nodes, duration_us, kinds = context.nodes, context.duration_us, context.kinds
-    hints = None if context.right is None else CheckHints(context.right, raw, duration_us)
+    hints = None if context.right is None else CheckHints(context.right, raw)
     values["checks"] = fields.read_optional("checks", partial(parse_checks, hints=hints), ())
     values["parameters"] = _read_parameters(fields, context)
     values["node_parameters"] = _read_node_parameters(fields, context)
@@ -211,7 +211,7 @@ def _read_context(fields: Fields) -> _ParseContext:
     clients = traffic.names if traffic else ()
     fields.errors += _kind_name_errors(kinds, (*(nodes or ()), *clients))
     if traffic is not None and kinds is not None:
-        fields.errors += _traffic_errors(kinds, traffic, duration_us or 0)
+        fields.errors += _traffic_errors(kinds, traffic)
     context = _ParseContext(
         nodes=nodes,
         duration_us=duration_us,
@@ -316,7 +316,7 @@ def _has_maelstrom_client(kinds: Kinds) -> bool:
     return kinds.client is MaelstromClient
 
 
-def _traffic_errors(kinds: Kinds, traffic: Traffic, duration_us: int) -> list[FieldError]:
+def _traffic_errors(kinds: Kinds, traffic: Traffic) -> list[FieldError]:
     """Return a validation error if the protocol cannot serve the scenario's client requests."""
     if isinstance(traffic, MaelstromTraffic) != _has_maelstrom_client(kinds):
         allowed = "`protocol: maelstrom` together with `traffic: {maelstrom: WORKLOAD}`"
@@ -339,8 +339,8 @@ def _traffic_errors(kinds: Kinds, traffic: Traffic, duration_us: int) -> list[Fi
             f"a protocol that serves clients: {', '.join(serving)}, or one that handles Request"
         )
         hint = "remove traffic, and use workload to invoke this protocol's operations"
-        if activity := activity_line(kinds, duration_us or None):
-            hint = f"remove traffic; `checks: auto` supplies the activity, or write `{activity}`"
+        if activity := activity_hint(kinds):
+            hint = f"remove traffic; {activity}"
         elif not any(spec_of(cls).operations for cls in kinds.classes):
             hint = "remove traffic"
         return [FieldError(str(kinds), allowed, path=("traffic",), hint=hint)]

@@ -78,7 +78,7 @@ def _complete_scenario() -> Schema:
     """Return what the scenario of any other protocol must state."""
     bounded = [check.id for check in CHECKS.values() if _has_derived_bound(check)]
     check = {
-        "not": {"enum": bounded},
+        "not": {"enum": [AUTO, *bounded]},
         "properties": {name: {"type": "object", "required": ["bound"]} for name in bounded},
     }
     return {
@@ -273,7 +273,7 @@ def _check() -> Schema:
     ]
     custom = _any(PATH_SCHEMA, *({"const": plugin.name} for plugin in CHECKS.plugins))
     configured = {"type": "object", "propertyNames": custom, "minProperties": 1, "maxProperties": 1}
-    return _any({"enum": bare}, *forms, custom, configured)
+    return _any({"enum": [AUTO, *bare]}, *forms, custom, configured)
 
 
 def _parameters(check: Check) -> Schema:

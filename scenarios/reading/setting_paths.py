@@ -4,6 +4,8 @@ A path consists of keys and zero-based list indexes joined by dots (``faults.0.f
 also be addressed by its id (``checks.strong-completeness.bound``). Only keys that are valid in a
 scenario file can be set. Both names of a protocol parameter address the same setting.
 
+Beside ``auto``, a check need not be listed to have an option set.
+
 A bare name such as ``timeout``, which is no key of a scenario, stands for the only parameter or
 link setting of that name. ``traffic`` is not searched: for Raft, ``timeout`` would then silently
 mean the client's.
@@ -19,7 +21,7 @@ from difflib import get_close_matches
 from typing import Any
 
 from splitbrain._runtime.parameters import key_aliases
-from splitbrain.scenarios.model import AUTO
+from splitbrain.scenarios.model import AUTO, has_auto
 from splitbrain.scenarios.process.node_kinds import parse_kinds
 from splitbrain.scenarios.process.parameter_types import written_name
 from splitbrain.scenarios.process.parameters import has_custom_parser, parameter_names
@@ -30,7 +32,6 @@ from splitbrain.sim.validation import (
     FieldError,
     Path,
     format_field_path,
-    format_flow,
     unknown_name_error,
 )
 
@@ -49,23 +50,9 @@ def with_values(
         container, path = _locate(changed, dotted)
         del container[path[-1]]
     for dotted, value in values.items():
-        if changed.get("checks") == AUTO and dotted.startswith("checks."):
-            raise _auto_checks_error(dotted, value)
         container, path = _locate(changed, dotted)
         container[path[-1]] = deepcopy(value)
     return changed
-
-
-def _auto_checks_error(dotted: str, value: object) -> FieldError:
-    """Build the error for a path such as ``checks.progress.bound`` under ``checks: auto``."""
-    name, _, key = dotted.removeprefix("checks.").partition(".")
-    entry = {"NAME" if name.isdigit() else name: {key: value} if key else value}
-    hint = (
-        f"write --set 'checks={format_flow([entry])}'; this replaces all that auto supplies, so "
-        "also set the other checks, the activity and the parameters that `splitbrain validate` "
-        "shows as assumed"
-    )
-    return FieldError(AUTO, "a list of checks, to change one of them", path=("checks",), hint=hint)
 
 
 def values_at(raw: Mapping[str, Any], paths: Iterable[str]) -> Raw:
@@ -200,6 +187,8 @@ def _locate(raw: Raw, dotted: str) -> tuple[Any, Path]:
     # The keys of draw are themselves paths.
     max_splits = 1 if dotted.startswith("draw.") else -1
     *parents, last = dotted.split(".", max_splits)
+    if parents[:1] == ["checks"] and has_auto(raw.get("checks")):
+        _list_beside_auto(raw, parents[1:])
     for step in parents:
         if path[:-1] == ("checks",) and step == check_id(raw["checks"][path[-1]]):
             continue  # a check's id after its index is redundant
@@ -207,6 +196,20 @@ def _locate(raw: Raw, dotted: str) -> tuple[Any, Path]:
         path = (*path, key)
         container = _descend(container, key, path)
     return container, (*path, _resolve_segment(raw, container, path, last))
+
+
+def _list_beside_auto(raw: Raw, steps: list[str]) -> None:
+    """List the check whose option a path names, so that it overrides only that option of auto."""
+    name = next(iter(steps), "")
+    is_named = bool(name) and not name.isdigit()
+    if raw["checks"] == AUTO:
+        if not is_named:
+            hint = "name a check and its option, as in checks.eventual-leader.bound"
+            allowed = "a list of checks, to change one of its items"
+            raise FieldError(AUTO, allowed, path=("checks",), hint=hint)
+        raw["checks"] = [AUTO]
+    if is_named and name not in map(check_id, raw["checks"]):
+        raw["checks"] = [*raw["checks"], name]
 
 
 def _resolve_segment(raw: Raw, container: Any, path: Path, step: str) -> str | int:

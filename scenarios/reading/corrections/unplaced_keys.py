@@ -7,11 +7,11 @@ from difflib import get_close_matches
 from typing import Any
 
 from splitbrain.protocols.spec import spec_of
+from splitbrain.scenarios.checks.activity_hints import activity_hint
 from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.process.parameters import has_custom_parser, parameter_names
 from splitbrain.scenarios.reading.corrections.draft import Draft, Item
 from splitbrain.scenarios.reading.corrections.fault_entry import names_fault
-from splitbrain.scenarios.reading.corrections.omissions import draft_activity_line
 from splitbrain.scenarios.reading.corrections.settings import (
     default_detector,
     detector_keys,
@@ -62,7 +62,7 @@ def no_place_hint(draft: Draft, item: Item, *, lists_settings: bool) -> str:
     if detector := default_detector(protocol):
         hints.append(f"its detector, {detector}, takes {', '.join(detector_keys(detector))}")
     if draft.data.keys().isdisjoint(("traffic", "workload")):
-        hints.append(_activity_hint(draft, kinds))
+        hints.append(_activity_hint(kinds))
     return "; ".join(filter(None, hints))
 
 
@@ -78,11 +78,11 @@ def _sections_with(key: str) -> list[str]:
     return [section for section, form in root["properties"].items() if has_key(form)]
 
 
-def _activity_hint(draft: Draft, kinds: Kinds) -> str:
+def _activity_hint(kinds: Kinds) -> str:
     if kinds.serving:
         return "clients go under `traffic`, as in `traffic: {clients: 3}`"
-    if activity := draft_activity_line(draft, kinds):
-        return f"`checks: auto` supplies its activity, or write `{activity}`"
+    if activity := activity_hint(kinds):
+        return activity
     has_operations = any(spec_of(cls).operations for cls in kinds.classes)
     return "`workload` invokes its operations" if has_operations else ""
 

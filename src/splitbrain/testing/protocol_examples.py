@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from splitbrain._api.importable_names import with_references
 from splitbrain._api.loading import dotted
 from splitbrain.protocols.values import NodeId
-from splitbrain.scenarios.model import AUTO
+from splitbrain.scenarios.model import AUTO, has_auto
 from splitbrain.scenarios.process.node_kinds import parse_kinds
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.reading.overrides import with_overrides
@@ -39,7 +39,7 @@ class ProtocolExamples:
         given = {key: value for key, value in keys.items() if value is not None}
         self._keys = {"nodes": 3, "duration": "10s", "parameters": {}, "checks": [], **given}
         # With `checks="auto"`, the default only spaces the faults, and the bounds set the duration.
-        self._derives_duration = given.get("checks") == AUTO and "duration" not in given
+        self._derives_duration = has_auto(given.get("checks")) and "duration" not in given
         protocol, nodes, duration = (self._keys[key] for key in ("protocol", "nodes", "duration"))
         if not has_strategy([protocol, nodes]):
             _node_ids(protocol, nodes)  # raises if they are invalid

@@ -88,7 +88,7 @@ def test_a_suggestion_names_each_check_that_may_be_meant(protocol, guess, sugges
     assert checks_in(problem_of(protocol, [guess]).hint) == suggested
 
 
-@pytest.mark.parametrize("checks", ["all", True, ["all"], ["auto"], ["safety"]])
+@pytest.mark.parametrize("checks", ["all", True, ["all"], ["safety"]])
 def test_only_a_core_protocol_is_offered_auto(checks):
     assert "`checks: auto`" in problem_of("2pc", checks).hint
     assert "`checks: auto`" not in problem_of("three-phase-commit", checks).hint
@@ -98,18 +98,9 @@ def test_auto_is_refused_for_another_protocol_with_the_checks_that_apply():
     assert checks_in(problem_of("three-phase-commit", "auto").allowed) == COMMIT | WITH_PREDICATE
 
 
-def test_the_hint_shows_the_activity_only_if_the_scenario_has_none():
-    assert "`traffic: " in problem_of("raft", ["safety"]).hint
-    assert "`traffic: " not in problem_of("raft", ["safety"], traffic={"clients": 1}).hint
-
-
-@pytest.mark.parametrize("protocol", ["gossip", "raft", "2pc"])
-@pytest.mark.parametrize(("nodes", "duration"), [(1, "500ms"), (["a", "b"], "3s"), (9, "1h")])
-def test_the_shown_activity_fits_the_nodes_and_the_duration(protocol, nodes, duration):
-    size = {"nodes": nodes, "duration": duration}
-    line = re.search("add `(.*?)`", problem_of(protocol, ["safety"], **size).hint)[1]
-    scenario = from_value({"protocol": protocol, **size, **read_yaml(line.encode()).value})
-    assert scenario.workload or scenario.traffic
+def test_the_hint_mentions_the_activity_only_if_the_scenario_has_none():
+    assert "activity" in problem_of("raft", ["safety"]).hint
+    assert "activity" not in problem_of("raft", ["safety"], traffic={"clients": 1}).hint
 
 
 def test_a_check_of_another_protocol_is_accepted_but_named_beside_an_unknown_one():

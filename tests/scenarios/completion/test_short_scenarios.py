@@ -9,7 +9,8 @@ from splitbrain.protocols.commit.three_phase import ThreePhaseCommit
 from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.scenarios.advice import advice_for
 from splitbrain.scenarios.loader import ScenarioError, from_value
-from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS, core_of
+from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
+from splitbrain.scenarios.process.profiles import profile_of
 from splitbrain.scenarios.process.registry import PROTOCOLS, resolve
 from splitbrain.scenarios.process.seeded_bugs import seeded_bugs_for
 from splitbrain.scenarios.reading.yaml import read_yaml
@@ -70,8 +71,8 @@ def test_bundled_relatives_and_their_subclasses_are_other_protocols():
     core_classes = {resolve(name).cls for name in CORE_NAMES}
     for name, protocol in PROTOCOLS.items():
         if name not in ("command", "client", "maelstrom"):
-            assert (core_of(protocol.cls) is not None) == (protocol.cls in core_classes), name
-    assert core_of(MyThreePhaseCommit) is None
+            assert (profile_of(protocol.cls) is not None) == (protocol.cls in core_classes), name
+    assert profile_of(MyThreePhaseCommit) is None
     assert problems_of({"protocol": "three-phase-commit"}).keys() == {"nodes", "duration"}
     assert "checks" in problems_of(
         {"protocol": "three-phase-commit", "nodes": 3, "duration": "1s", "checks": "auto"}
@@ -85,7 +86,7 @@ def test_seeded_bugs_and_subclasses_get_the_checks_of_their_protocol():
     assert sb.load(correct, mistake="votes-twice").checks == correct.checks
     for name in CORE_NAMES:
         for bug in seeded_bugs_for(name):
-            assert core_of(resolve(name, bug).cls) == core_of(resolve(name).cls), bug
+            assert profile_of(resolve(name, bug).cls) == profile_of(resolve(name).cls), bug
 
 
 @pytest.mark.parametrize(

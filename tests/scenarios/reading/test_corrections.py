@@ -218,7 +218,8 @@ assertions:
     ("sections", "added"),
     [
         ({}, ["checks: auto"]),
-        ({"checks": ["linearizable"]}, ["traffic: {clients: 3, think: 100ms}"]),
+        ({"checks": ["linearizable"]}, ["auto"]),
+        ({"checks": ["auto", "sequential"]}, []),
         ({"checks": ["linearizable"], "traffic": {"clients": 1}}, []),
         ({"checks": "auto"}, []),
         ({"protocol": "bully"}, []),
@@ -402,13 +403,9 @@ def test_a_line_for_one_node_has_no_remark(target):
     assert problem.hint == f"write `{{at: 1s, crash: {target}}}`"
 
 
-def test_an_override_below_auto_checks_shows_the_list_to_set():
-    raw = {"protocol": "heartbeat", "checks": "auto"}
-    with pytest.raises(ScenarioError) as raised:
-        scenario_of(raw, {"checks.eventually-perfect.bound": "1s"})
-    value = re.search("--set 'checks=(.*?)'", raised.value.problems[0].hint)[1]
-    (check,) = scenario_of(raw, {"checks": yaml(value)}).checks
-    assert (check.id, check.parameters["bound_us"]) == ("eventually-perfect", 1_000_000)
+def test_an_override_of_an_item_of_auto_asks_for_the_name_of_a_check():
+    with pytest.raises(ScenarioError, match="name a check"):
+        scenario_of({"protocol": "heartbeat", "checks": "auto"}, {"checks.0.bound": "1s"})
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,105 @@
+"""What rumor mongering guarantees in a scenario, and within what time."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from math import ceil, log
+from typing import Any
+
+from splitbrain.scenarios.completion.conditions import RISK, Conditions, planned_end_us
+from splitbrain.scenarios.completion.guarantees import (
+    MIN_FAILURE,
+    Guarantee,
+    first_reason,
+    unmodelled_parameters,
+)
+from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.traffic.spec import WorkItem
+
+_MIN_EXCHANGED = 0.01  # the least probability that both a gossip request and its answer arrive
+
+
+def gossip_guarantees(scenario: Scenario, site: Any, conditions: Conditions) -> Iterator[Guarantee]:
+    """Yield the guarantee that every rumor reaches every live node."""
+    unless = first_reason(
+        conditions.unmodelled,
+        unmodelled_parameters(scenario, "members", "neighbours", "connection_limit"),
+        conditions.endless,
+    )
+    if not unless and (1 - conditions.network.loss) ** 2 < _MIN_EXCHANGED:
+        unless = "a link loses almost every message until the end of the run"
+    if not unless and site.k is not None:
+        unless = (
+            f"with `k: {site.k}`, a rumor may die out before it reaches everyone; "
+            "`parameters: {k: null}` keeps it spreading"
+        )
+    if not unless and not _rumors_survive(scenario, site, conditions):
+        unless = "a rumor may be lost with its source, which may crash before passing it on"
+    cycle_us = site.period_us + 2 * conditions.network.slowest_us
+    cycles = _cycles_to_spread(site, len(scenario.nodes), conditions)
+    yield Guarantee("delivered-to-all", cycles * cycle_us, unless)
+
+
+def _cycles_to_spread(site: Any, n_nodes: int, conditions: Conditions) -> int:
+    """Return after how many cycles a rumor has reached every live node, except with `RISK`.
+
+    The number of informed nodes first grows geometrically, and then the number of uninformed ones
+    shrinks geometrically (Demers et al., PODC 1987, §1.3).
+    """
+    n_peers = max(1, n_nodes - 1)
+    live_peers = max(1, n_peers - conditions.max_down)
+    exchanged = max(_MIN_EXCHANGED, (1 - conditions.network.loss) ** 2)
+    useful = exchanged * live_peers / n_peers
+    # The probabilities that none of a node's own calls succeeds, and that nobody calls it.
+    calls_fail = (1 - useful) ** site.fanout
+    is_not_called = (1 - exchanged * min(1, site.fanout / n_peers)) ** live_peers
+    if site.mode == "push-pull":
+        stays_alone = calls_fail * is_not_called
+    else:
+        stays_alone = max(calls_fail, is_not_called)
+    growth = log(live_peers + 1) / log(1 + useful)
+    stragglers = log(RISK / live_peers) / log(max(MIN_FAILURE, stays_alone))
+    return ceil(growth + stragglers) + 1  # a node spreads a rumor from its next cycle on
+
+
+def _rumors_survive(scenario: Scenario, site: Any, conditions: Conditions) -> bool:
+    """Return whether each rumor is sure to be known to some node that is up at the end."""
+    if not conditions.max_down:
+        return True
+    calls_by_rumor: dict[str, list[WorkItem]] = {}
+    for item in scenario.workload:
+        calls_by_rumor.setdefault(repr(item.arguments), []).append(item)
+    for calls in calls_by_rumor.values():
+        sources = dict.fromkeys(
+            item.node
+            for item in calls
+            if item.node not in (None, *conditions.down) and _is_up(item, scenario)
+        )
+        is_passed_on = any(_is_passed_on(item, scenario, site, conditions) for item in calls)
+        if len(sources) <= conditions.unnamed_down and not is_passed_on:
+            return False
+    return True
+
+
+def _is_up(item: WorkItem, scenario: Scenario) -> bool:
+    """Return whether no listed fault can keep a node from taking the calls of a workload entry."""
+    for fault in scenario.faults:
+        targets = getattr(fault, "targets", ()) if fault.affects == "process" else ()
+        may_hit = any(target.kind != "node" or target.name == item.node for target in targets)
+        if may_hit and _overlaps(fault, scenario, item.at_us, item.last_us):
+            return False
+    return True
+
+
+def _is_passed_on(item: WorkItem, scenario: Scenario, site: Any, conditions: Conditions) -> bool:
+    """Return whether a source has the calm cycles to tell more nodes than can stay down."""
+    if site.mode == "pull" or conditions.network.loss or conditions.nemesis_us:
+        return False
+    told_us = item.last_us + 2 * site.period_us + conditions.network.slowest_us
+    is_calm = not any(_overlaps(fault, scenario, item.at_us, told_us) for fault in scenario.faults)
+    return is_calm and conditions.max_down <= min(site.fanout, len(scenario.nodes) - 1)
+
+
+def _overlaps(fault: Any, scenario: Scenario, from_us: int, until_us: int) -> bool:
+    end_us = None if fault.after else planned_end_us(fault, scenario)
+    return fault.at_us <= until_us and (end_us is None or end_us >= from_us)

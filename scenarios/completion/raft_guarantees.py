@@ -1,0 +1,81 @@
+"""What Raft guarantees in a scenario, and within what time."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from math import ceil, log
+from typing import Any
+
+from splitbrain.scenarios.checks.deadline_advice import round_up
+from splitbrain.scenarios.completion.conditions import RISK, Conditions
+from splitbrain.scenarios.completion.guarantees import (
+    MIN_FAILURE,
+    Guarantee,
+    first_reason,
+    unmodelled_parameters,
+)
+from splitbrain.scenarios.model import Scenario
+from splitbrain.sim.units import format_duration
+
+
+def raft_guarantees(scenario: Scenario, server: Any, conditions: Conditions) -> Iterator[Guarantee]:
+    """Yield Raft's safety properties, and then its liveness properties."""
+    options, n_nodes = server.options, len(scenario.nodes)
+    yield Guarantee("replicated-log", unless=conditions.byzantine)
+    stale_reads = ""
+    if options.reads == "lease" and conditions.unsteady_clocks:
+        stale_reads = f"leases rely on clocks, and {conditions.unsteady_clocks}"
+    yield Guarantee("linearizable", unless=conditions.byzantine or stale_reads)
+
+    shortest_us, longest_us = options.election_timeout_us
+    slowest_us = conditions.network.slowest_us
+    # A rival can time out until the candidate's request for votes arrives, after any pre-vote.
+    rival_share = 3 * max(1, slowest_us) / max(1, longest_us - shortest_us)
+    unless = first_reason(
+        conditions.unmodelled,
+        unmodelled_parameters(scenario, "members", "voters", "learners"),
+        "the workload may change the leader or the voters" if scenario.workload else "",
+        conditions.endless,
+        conditions.lossy,
+    )
+    if not unless and 2 * conditions.max_down >= n_nodes:
+        unless = "a majority may be missing at the end"
+    # Ongaro's dissertation, §3.9: a broadcast must take far less than an election timeout.
+    if not unless and options.heartbeat_us + 4 * slowest_us > shortest_us:
+        unless = "the election timeout is too short for this latency"
+    if not unless and rival_share > min(0.5, 3 / n_nodes):
+        unless = "the election timeouts are too close together to avoid split votes at this latency"
+    split_vote = min(0.5, max(MIN_FAILURE, (n_nodes - 1) * rival_share))
+    # One round notices the old leader's silence, and one finds the next leader.
+    rounds = 2 + ceil(log(RISK) / log(split_vote))
+    election_us = rounds * (longest_us + 4 * slowest_us)
+    yield Guarantee("eventual-leader", election_us, unless)
+    if not unless and (options.batch_us or options.max_uncommitted):
+        unless = "no time bound is known if the leader batches or refuses requests"
+    if not unless and 0 < options.session_lifetime_us < scenario.duration_us:
+        unless = "a client's session may expire"
+    yield _progress(scenario, conditions, election_us, unless)
+
+
+def _progress(
+    scenario: Scenario, conditions: Conditions, election_us: int, unless: str
+) -> Guarantee:
+    traffic = scenario.traffic
+    if traffic is None:
+        return Guarantee("progress", election_us, unless, is_in_auto=False)
+    client = traffic.options
+    # A client may be backing off when the leader is elected, and then try dead servers first.
+    round_trips_us = 4 * len(scenario.nodes) * conditions.network.slowest_us
+    search_us = client.backoff.cap_us + (conditions.max_down + 1) * client.timeout_us
+    bound_us = election_us + search_us + round_trips_us
+    if not unless and (client.attempts_max or traffic.loop != "closed"):
+        unless = "a client may give up, or queue more operations than it can perform"
+    if not unless and client.timeout_us <= 6 * conditions.network.slowest_us:
+        unless = "the clients' timeout is too short for this latency"
+    if not unless and (client.deadline_us or bound_us) < bound_us:
+        deadline = format_duration(round_up(bound_us, digits=2))
+        unless = (
+            "a client may give up before an election has ended; "
+            f"`traffic.client.deadline: {deadline}` lets it wait"
+        )
+    return Guarantee("progress", bound_us, unless, is_in_auto=False)

@@ -1,0 +1,122 @@
+"""One record for each protocol that ``checks: auto`` knows: its guarantees, and what they need.
+
+The loader, the hints of its errors and the advice after a run all read these records. A record
+names its functions instead of importing them, because only a short scenario needs them.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Any
+
+from splitbrain.scenarios.process.node_kinds import Kinds
+
+_PACKAGE = "splitbrain.protocols."
+
+
+@dataclass(frozen=True, slots=True)
+class Profile:
+    """What completes a short scenario of one protocol.
+
+    Attributes:
+        registered: The name of the bundled protocol.
+        process: Its class, as ``module:Class``.
+        guarantees: The function that derives its guarantees, as ``module:function`` within
+            :mod:`splitbrain.scenarios.completion`. It takes the scenario, one node's process and
+            the scenario's `Conditions`.
+        checks_with_bounds: The checks that require a bound, and get one from that function.
+        activity_key: The section of a scenario that gives it something to do, if it needs one.
+        activity: The function that returns that section, named like ``guarantees``. It takes the
+            scenario and its `Conditions`.
+        needed_parameters: The parameters without which a guarantee does not hold, as a scenario
+            would write them.
+        companion_parameters: Further defaults, for a scenario that gets the needed parameters.
+    """
+
+    registered: str
+    process: str
+    guarantees: str
+    checks_with_bounds: tuple[str, ...] = ()
+    activity_key: str = ""
+    activity: str = ""
+    needed_parameters: Mapping[str, Any] = field(default_factory=dict)
+    companion_parameters: Mapping[str, Any] = field(default_factory=dict)
+
+    def lacks_activity(self, raw: Mapping[str, Any]) -> bool:
+        """Return whether nothing in a scenario's data would invoke the protocol's operations."""
+        # Raft's own operations only manage the cluster, so its `workload` replaces no clients.
+        return bool(self.activity_key) and all(
+            raw.get(key) in (None, []) for key in (self.activity_key, "simpy")
+        )
+
+    def missing_parameters(self, raw: Mapping[str, Any]) -> dict[str, Any]:
+        """Return the parameters to add to a scenario's data, unless it has chosen otherwise."""
+        given = raw.get("parameters") or {}
+        if not isinstance(given, Mapping) or not given.keys().isdisjoint(self.needed_parameters):
+            return {}
+        defaults = {**self.companion_parameters, **self.needed_parameters}
+        return {key: value for key, value in defaults.items() if key not in given}
+
+
+PROFILES = (
+    Profile(
+        "heartbeat",
+        f"{_PACKAGE}detectors.heartbeat:PushHeartbeat",
+        guarantees="detector_guarantees:detector_guarantees",
+        checks_with_bounds=(
+            *("eventually-perfect", "strong-completeness"),
+            *("timely-detection", "eventual-strong-accuracy"),
+        ),
+    ),
+    Profile(
+        "rumor",
+        f"{_PACKAGE}dissemination.rumor:RumorMongering",
+        guarantees="gossip_guarantees:gossip_guarantees",
+        checks_with_bounds=("delivered-to-all",),
+        activity_key="workload",
+        activity="activity:rumor_workload",
+        # By default a site loses interest, and a partition can then end a rumor.
+        needed_parameters={"k": None},
+        companion_parameters={"mode": "push-pull"},
+    ),
+    Profile(
+        "raft",
+        f"{_PACKAGE}consensus.raft.server:RaftServer",
+        guarantees="raft_guarantees:raft_guarantees",
+        checks_with_bounds=("eventual-leader", "progress"),
+        activity_key="traffic",
+        activity="activity:raft_traffic",
+    ),
+    Profile(
+        "two-phase-commit",
+        f"{_PACKAGE}commit.two_phase:TwoPhaseCommit",
+        guarantees="commit_guarantees:commit_guarantees",
+        activity_key="workload",
+        activity="activity:transaction_workload",
+    ),
+)
+_BY_CLASS = {profile.process: profile for profile in PROFILES}
+
+
+def profile_of(cls: type) -> Profile | None:
+    """Return the profile of a bundled class, of one of its seeded bugs or of a user's subclass.
+
+    A bundled relative, such as three-phase commit, promises other things, and so gives None.
+    """
+    for base in cls.__mro__:
+        if profile := _BY_CLASS.get(f"{base.__module__}:{base.__qualname__}"):
+            is_relative = any(_is_bundled_relative(other, base) for other in cls.__mro__)
+            return None if is_relative else profile
+    return None
+
+
+def profile_of_kinds(kinds: Kinds) -> Profile | None:
+    """Return the profile of the protocol that all nodes run, if it has one."""
+    return None if kinds.named else profile_of(kinds.classes[0])
+
+
+def _is_bundled_relative(cls: type, core_class: type) -> bool:
+    module = cls.__module__
+    is_bundled = module.startswith(_PACKAGE) and not module.startswith(f"{_PACKAGE}seeded_bugs")
+    return is_bundled and cls is not core_class and issubclass(cls, core_class)
