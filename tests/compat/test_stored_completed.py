@@ -45,6 +45,8 @@ def test_fixed_finds_the_stored_failure_again():
     assert (now["kind"], now["time_us"]) == (before["kind"], before["time_us"])
 
 
+# 0.9 gave this warning too: its shrinker removed a shard that a key of the workload names.
+@pytest.mark.filterwarnings("ignore:the key .* is not a shard")
 def test_generated_regression_tests_fail_on_their_bug():
     paths = sorted(Path(CAMPAIGN).glob("minimal/*/test_minimal.py"))
     assert paths
