@@ -457,6 +457,64 @@ def test_a_current_name_overrides(cls):
     assert server(kind=cls).good_enough(None)
 
 
+class AsksThePaper(RaftServer):
+    def by_the_paper(self, m):
+        return super().is_up_to_date(m)
+
+
+class NamesTheBase(RaftServer):
+    def by_the_paper(self, m):
+        return RaftServer.is_up_to_date(self, m)
+
+
+@pytest.mark.parametrize("base", [AsksThePaper, NamesTheBase])
+def test_a_name_overrides_if_a_base_class_reaches_the_bundled_method(base):
+    class Lenient(base):
+        def is_up_to_date(self, m):
+            return True
+
+        def agrees_with_the_paper(self, m):
+            return self.is_up_to_date(m) == self.by_the_paper(m)
+
+    assert sent(hear(server(1, kind=Lenient), "n2", RequestVote(2, 0, 0))) == [VoteReply(2, True)]
+
+
+def test_a_name_overrides_if_another_method_reaches_the_bundled_one_through_super():
+    class Lenient(RaftServer):
+        def is_up_to_date(self, m):
+            return self.by_the_paper(m) or m.last_log_index == 0
+
+        def by_the_paper(self, m):
+            return super().is_up_to_date(m)
+
+    assert sent(hear(server(1, kind=Lenient), "n2", RequestVote(2, 0, 0))) == [VoteReply(2, True)]
+
+
+def test_super_that_reaches_the_users_own_method_makes_no_override():
+    class Helper(RaftServer):
+        def lay_down(self, ctx):
+            ctx.observe(Note(self.describe()))
+            super().lay_down(ctx)
+
+        def become_follower(self):
+            return "own"
+
+        def describe(self):
+            return Helper.become_follower(self)
+
+    class Mixin:
+        def become_follower(self):
+            return "mixed in"
+
+    class Combined(Mixin, RaftServer):
+        def lay_down(self, ctx):
+            ctx.observe(Note(super().become_follower()))
+            super().lay_down(ctx)
+
+    assert notes(Helper) == ["own"]
+    assert notes(Combined) == ["mixed in"]
+
+
 def test_a_replaced_handler_overrides_under_its_current_name():
     class Passive(RaftServer):
         @sb.on_timer(ElectionTimeout)

@@ -24,9 +24,9 @@ as the list of invariants that a check has ``skipped``, contain only the current
 
 **Methods.** If an older subclass has a helper with one of the new names, such as its own
 ``become_leader``, the two are kept apart: your code calls your helper, and the bundled code calls
-the bundled method. One case is ambiguous: your class calls the method itself, and the method does
-not call ``super()``. A warning then says what was assumed. Reports repeat that warning, but it does
-not change the verdict or the exit code. The limits are:
+the bundled method. One case is ambiguous: your class calls the method itself, and none of its
+methods reaches the bundled one through ``super()``. A warning then says what was assumed. Reports
+repeat that warning, but it does not change the verdict or the exit code. The limits are:
 
 * If your helper has the name and signature of a new bundled method, and your class never calls it,
   it becomes an override of that method.

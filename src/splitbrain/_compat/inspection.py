@@ -11,7 +11,7 @@ from collections.abc import Collection, Iterator
 from dis import get_instructions
 from itertools import pairwise
 from types import CodeType, FunctionType
-from typing import Any
+from typing import Any, NamedTuple
 
 
 def annotated_names(cls: type) -> Collection[str]:
@@ -45,12 +45,31 @@ def names_used(member: object) -> set[str]:
 
 def attributes_of_self(member: object) -> set[str]:
     """Return each ``name`` for which a method reads ``self.name``."""
-    return {name for name, on_self, _ in _attribute_reads(member) if on_self}
+    return {read.name for read in _attribute_reads(member) if read.on_self}
 
 
 def base_methods_called(member: object) -> set[str]:
     """Return each ``name`` for which a method calls ``super().name`` or ``Base.name(self)``."""
-    return {name for name, _, on_base in _attribute_reads(member) if on_base}
+    return {read.name for read in _attribute_reads(member) if read.on_base}
+
+
+def inherited_names_read(member: object, bases: Collection[type]) -> set[str]:
+    """Return each ``name`` that a method reads from ``super()``, or from one of ``bases``."""
+    namespace = getattr(function_of(member), "__globals__", {})
+    return {
+        read.name
+        for read in _attribute_reads(member)
+        if read.on_global == "super" or any(namespace.get(read.on_global) is one for one in bases)
+    }
+
+
+class _AttributeRead(NamedTuple):
+    """An attribute that code reads. ``on_base`` also holds for any ``other.name(self.field)``."""
+
+    name: str
+    on_self: bool
+    on_base: bool
+    on_global: str  # "super", the name of another global variable, or empty
 
 
 def _codes(member: object) -> Iterator[CodeType]:
@@ -60,8 +79,7 @@ def _codes(member: object) -> Iterator[CodeType]:
         codes += (one for one in code.co_consts if isinstance(one, CodeType))
 
 
-def _attribute_reads(member: object) -> Iterator[tuple[str, bool, bool]]:
-    """Yield each attribute that is read, and whether from ``self`` and whether from a base."""
+def _attribute_reads(member: object) -> Iterator[_AttributeRead]:
     for code in _codes(member):
         steps = [one for one in get_instructions(code) if one.opname != "PUSH_NULL"]
         in_super_call = False
@@ -69,10 +87,12 @@ def _attribute_reads(member: object) -> Iterator[tuple[str, bool, bool]]:
             in_super_call |= before.opname == "LOAD_GLOBAL" and before.argval == "super"
             if step.opname == "LOAD_SUPER_ATTR" or (in_super_call and _follows_call(before, step)):
                 in_super_call = False
-                yield step.argval, False, True
+                yield _AttributeRead(step.argval, on_self=False, on_base=True, on_global="super")
             elif step.opname in ("LOAD_ATTR", "LOAD_METHOD"):
                 on_self = _variables(before)[-1:] == ("self",)
-                yield step.argval, on_self, not on_self and _variables(after)[:1] == ("self",)
+                on_base = not on_self and _variables(after)[:1] == ("self",)
+                on_global = before.argval if before.opname == "LOAD_GLOBAL" else ""
+                yield _AttributeRead(step.argval, on_self, on_base, on_global)
 
 
 def _follows_call(before: Any, step: Any) -> bool:

@@ -20,6 +20,7 @@ from splitbrain._compat.inspection import (
     attributes_of_self,
     base_methods_called,
     function_of,
+    inherited_names_read,
     names_used,
 )
 from splitbrain._user_warnings import warn_user
@@ -54,6 +55,11 @@ def is_own_member(
     member = vars(owner)[name]
     if _is_marked_override(member) or name in base_methods_called(member):
         return False
+    # Release 0.3 had no such method, so code that reaches it knows the current name. In a class
+    # that comes before `owner`, `super()` reaches the user's own member instead.
+    for cls in user_classes[user_classes.index(owner) :]:
+        if any(name in inherited_names_read(one, bundled_classes) for one in vars(cls).values()):
+            return False
 
     members = [item for cls in user_classes for item in own_members(cls).items()]
     callers = [other for other, one in members if other != name and name in names_used(one)]
