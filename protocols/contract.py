@@ -51,7 +51,7 @@ OBSERVATION_ROLES: Mapping[str, tuple[str, ...]] = {
     "SiblingsRead": (),
 }
 """The observations of docs/contracts.md, and the fields of each."""
-_STATE_ROLES = (
+STATE_ROLES = (
     *("role", "current_term", "term", "ballot", "view", "leader"),
     *("voted_for", "log", "commit_index", "last_applied", "match_index", "machine", "snapshot"),
     *("promised", "accepted", "is_decided", "chosen", "sessions"),
@@ -139,7 +139,7 @@ def contract(
         is_observation = not is_process and stands_for in OBSERVATION_ROLES
         if is_observation and (membership or emitted or may_block):
             raise TypeError(f"contract: {cls.__name__} is an observation; expected only its fields")
-        roles = OBSERVATION_ROLES[stands_for] if is_observation else _STATE_ROLES
+        roles = OBSERVATION_ROLES[stands_for] if is_observation else STATE_ROLES
         own = {name for base in cls.__mro__ for name in getattr(base, "__annotations__", ())}
         for role, name in fields.items():
             _require_documented(role, roles, f"a role for a field of {cls.__name__}")

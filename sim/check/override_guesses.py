@@ -10,9 +10,13 @@ from splitbrain.protocols.spec import spec_of
 
 def override_guesses(processes: Iterable[object]) -> tuple[str, ...]:
     """Return the warnings about the classes of processes, their parameters and inner processes."""
+    return tuple(dict.fromkeys(guess for cls in classes_of(processes) for guess in guesses_of(cls)))
+
+
+def classes_of(processes: Iterable[object]) -> list[type]:
+    """Return the distinct classes of processes, of their parameters and of inner processes."""
     samples = {type(process): process for process in processes}.values()
-    classes = (cls for process in samples for cls in _classes_in(process))
-    return tuple(dict.fromkeys(guess for cls in classes for guess in guesses_of(cls)))
+    return list(dict.fromkeys(cls for process in samples for cls in _classes_in(process)))
 
 
 def _classes_in(process: object) -> Iterator[type]:

@@ -95,6 +95,11 @@ def handler_name(cls: type, base: type, name: str) -> str:
     return min(former, default=name)
 
 
+def names_of_member(cls: type, name: str) -> set[str]:
+    """Return ``name``, and the former or current name under which ``cls`` has the same member."""
+    return {name, *(alias for alias, member in vars(cls).items() if _is_alias_of(member, name))}
+
+
 def _rows(cls: type) -> list[tuple[str, str, tuple[tuple[str, str], ...]]]:
     return [row for base in cls.__mro__ for row in vars(base).get(_TABLE, ())]
 

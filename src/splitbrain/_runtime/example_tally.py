@@ -21,6 +21,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
+from splitbrain._runtime.method_coverage import MethodCoverage
 from splitbrain._runtime.property_coverage import PropertyCoverage
 from splitbrain._runtime.rule_coverage import RuleCoverage
 
@@ -38,6 +39,7 @@ class Tally:
         simulated: Whether the test ran a simulation or a search, through any interface.
         rules: Which required rules the examples tested.
         properties: What the examples showed about the user's predicates.
+        methods: Which of the user's methods the examples called.
         invariant_trials: The `InvariantTrials` of the examples, once there is one.
         deadlines: The time bounds with which the checks of a failure detector held, in µs.
         held: The checks that held in some example.
@@ -72,6 +74,7 @@ class Tally:
     has_foreign_examples: bool = False
     remarks: dict[str, None] = field(default_factory=dict[str, None])
     properties: PropertyCoverage = field(default_factory=PropertyCoverage)
+    methods: MethodCoverage = field(default_factory=MethodCoverage)
     invariant_trials: Any = None
     deadlines: dict[str, set[int]] = field(default_factory=dict[str, set[int]])
     call_sites: dict[str, Any] = field(default_factory=dict[str, Any])

@@ -52,7 +52,16 @@ def key_aliases(cls: type) -> dict[str, str]:
     return {written_name(a): written_name(field) for a, field in spec_of(cls).aliases.items()}
 
 
-def hook_of(cls: type, name: str) -> Callable[..., Any] | None:
+HookName = Literal[
+    "scenario_parameters",
+    "scenario_start",
+    "check_parameters",
+    "shared_parameters",
+    "reconfigurable_parameters",
+]
+
+
+def hook_of(cls: type, name: HookName) -> Callable[..., Any] | None:
     """Find the hook function ``name`` on a process class, its bases or their modules."""
     for base in cls.__mro__:
         module = sys.modules.get(base.__module__)

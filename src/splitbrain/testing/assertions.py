@@ -177,6 +177,7 @@ def count_example(result: RunResult, tally: Tally) -> bool:
     row = rule_fields(result)
     tally.rules.add(row)
     tally.properties.add(row)
+    tally.methods.add(row)
     _add_to_trials(result, tally)
     for spec in result.scenario.checks:
         if (bound_us := spec.parameters.get("bound_us")) and CHECKS[spec.id].contract is DETECTOR:
@@ -291,6 +292,7 @@ def _run_and_assert(
             row = rule_fields(result)
             tally.rules.add({"evaluated": row["evaluated"]})
             tally.properties.add(row)
+            tally.methods.add(row)
             _add_to_trials(result, tally)
         if search is not None:
             search.note_violation(scenario, seed, error)

@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, NamedTuple, TypedDict
 
 import pytest
 
+from splitbrain._runtime.method_coverage import MethodCoverage
 from splitbrain._runtime.property_coverage import PropertyCoverage
 from splitbrain._runtime.rule_coverage import RuleCoverage
 
@@ -176,9 +177,11 @@ class VacuousSeeds:
             reported = self._reported_by_test[summary["test"]]
             reported.append(_Case(summary["rows"], summary["notes"], report.failed))
             if len(reported) == summary["cases"] and not report.failed:
-                _require_coverage(report, [row for case in reported for row in case.rows])
+                rows = [row for case in reported for row in case.rows]
+                _require_coverage(report, rows)
                 # Under pytest-xdist, only the controller knows whether every case has passed.
                 has_failed = any(case.has_failed for case in reported)
+                _add_remarks(report, MethodCoverage(rows).notes(has_failed=has_failed))
                 if report.outcome != "failed" and not has_failed:
                     _add_remarks(report, [note for case in reported for note in case.notes])
 

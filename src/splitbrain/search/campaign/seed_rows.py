@@ -11,6 +11,8 @@ A row is one line of ``seeds.jsonl``, with these keys::
     untested                 the check, rule and why of each required rule that a check which held
                              did not test, if any
     properties               for each of the user's predicates, the comparisons that cannot be true
+    methods                  for each method that the user added to a bundled protocol: null if it
+                             ran, and otherwise why it cannot run, or "" if it could have
     deaths                   what the first thread and the first one-shot client died of, if any
     compacted                true if ``raft-logs`` held by assuming that a log has a snapshot
     stuck_follower           the note of ``raft-logs``, if it held only because it has no bound

@@ -53,6 +53,7 @@ ROW_FIELDS = (
         "undecided",
         "untested",
         "properties",
+        "methods",
         "deaths",
         "ignored",
         "compacted",

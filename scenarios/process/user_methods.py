@@ -1,0 +1,250 @@
+"""Records which of the methods that a user added to a bundled protocol a run calls.
+
+Suppose that a subclass of ``RaftServer`` defines ``is_uptodate`` instead of ``is_up_to_date``. The
+run then tests the bundled Raft, and holds, so the report adds a note:
+
+    note: Mine.is_uptodate (mine.py:5) never ran: it overrides nothing, and no method calls it; did
+      you mean 'is_up_to_date'?
+
+The cause is read from the classes. Whether a method ran is always observed, because an invariant or
+``getattr`` may call one that no class mentions. `MethodCoverage` combines the records of many runs.
+"""
+
+from __future__ import annotations
+
+import inspect
+import linecache
+import os
+import re
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from contextlib import ExitStack, contextmanager
+from enum import Enum
+from functools import cache
+from types import CodeType, FunctionType
+from typing import TYPE_CHECKING, NamedTuple, get_args
+
+from splitbrain._compat.inspection import function_of, names_used
+from splitbrain._compat.members import names_of_member
+from splitbrain._runtime.first_call import can_watch, real_code, watch_first_call
+from splitbrain._runtime.parameters import HookName
+from splitbrain.protocols.contract import STATE_ROLES
+from splitbrain.protocols.spec import spec_of
+from splitbrain.sim.check.override_guesses import classes_of
+from splitbrain.sim.validation import did_you_mean
+
+if TYPE_CHECKING:
+    from splitbrain.sim.cluster import Cluster
+
+_SILENCED = re.compile(r"#\s*splitbrain:\s*ignore\b")
+# What splitbrain looks up by name, when it loads a scenario or if a check or a search needs it.
+_LOOKED_UP = frozenset({*get_args(HookName), *STATE_ROLES, "shards", "abstract_state"})
+
+
+class MethodCalls:
+    """A cluster's shared state: what became of the user's methods in its run.
+
+    Attributes:
+        outcomes: What `method_outcomes` returns. It is empty if the run was not watched.
+    """
+
+    def __init__(self, cluster: Cluster) -> None:
+        self._cluster = cluster
+        self.outcomes: dict[str, str | None] = {}
+
+    @contextmanager
+    def watch(self) -> Iterator[None]:
+        """Record the calls inside the block, and then set `outcomes`."""
+        classes = classes_of(node.process for node in self._cluster.nodes.values())
+        methods = _find_methods(classes)
+        called: set[FunctionType] = set()
+        with ExitStack() as hooks:
+            for method in methods:
+                hooks.enter_context(watch_first_call(method.function, called))
+            yield
+        for method in methods:
+            outcome = None if method.function in called else _find_obstacle(method, classes)
+            self.outcomes.setdefault(method.label, outcome)
+
+
+def method_outcomes(cluster: Cluster) -> dict[str, str | None]:
+    """Return the field ``methods`` of a finished run's row; see `MethodCoverage`."""
+    return cluster.get_or_create_shared_state(MethodCalls).outcomes
+
+
+class _Method(NamedTuple):
+    """A method or property that ``owner``, a user's class in the MRO of ``cls``, defines."""
+
+    cls: type
+    owner: type
+    name: str
+    function: FunctionType
+
+    @property
+    def names(self) -> set[str]:
+        """Its name, and the other one if the bundled method has been renamed."""
+        return names_of_member(self.owner, self.name)
+
+    @property
+    def label(self) -> str:
+        code = real_code(self.function)
+        place = f"{os.path.basename(code.co_filename)}:{code.co_firstlineno}"
+        return f"{self.owner.__name__}.{self.name} ({place})"
+
+
+def _find_methods(classes: Sequence[type]) -> list[_Method]:
+    """Return the methods that a run of these classes should call."""
+    methods = [one for cls in classes if _is_variant(cls) for one in _user_methods(cls)]
+    if not methods:
+        return []
+    called_elsewhere = _names_called_outside_runs(methods, classes)
+    return [
+        method
+        for method in methods
+        if method.name not in called_elsewhere
+        and can_watch(method.function)
+        and not (_is_replaced(method) or _is_unedited_copy(method) or _is_silenced(method))
+    ]
+
+
+def _is_bundled(definition: type | FunctionType) -> bool:
+    return str(definition.__module__).startswith("splitbrain.")
+
+
+def _is_variant(cls: type) -> bool:
+    """Return whether a user's class extends a bundled protocol, and not just an interface."""
+    if _is_bundled(cls) or issubclass(cls, Enum):
+        return False
+    return any(
+        base.__module__.startswith("splitbrain.protocols.") and not inspect.isabstract(base)
+        for base in cls.__mro__
+    )
+
+
+def _user_methods(cls: type) -> Iterator[_Method]:
+    for owner in cls.__mro__[:-1]:
+        if _is_bundled(owner):
+            continue
+        for name, member in vars(owner).items():
+            function = function_of(member)
+            if function is not None and not _is_bundled(function):
+                # `_compat` moves a method that it sets aside to another attribute.
+                own_name = function.__name__ if function.__name__ in vars(owner) else name
+                yield _Method(cls, owner, own_name, function)
+
+
+def _names_called_outside_runs(methods: Sequence[_Method], classes: Sequence[type]) -> set[str]:
+    """Return the methods that may have run before the watch began, or may run after it.
+
+    These are special methods such as ``__repr__``, hooks, overrides of methods that only tools
+    call, and whatever they or the constructors call in turn.
+    """
+    bases = [base for cls in classes for base in cls.__mro__[:-1]]
+    used_by_protocols = {name for base in bases if _is_bundled(base) for name in _uses_of(base)}
+    found = set(_LOOKED_UP)
+    found.update(name for cls in classes for one in _constructors(cls) for name in names_used(one))
+    for method in methods:
+        is_special = method.name.startswith("__") and method.name.endswith("__")
+        is_constructor = isinstance(vars(method.owner).get(method.name), classmethod)
+        is_override = not method.names.isdisjoint(_inherited_names(method.cls))
+        is_called_in_runs = _is_entry_point(method) or method.names & used_by_protocols
+        if is_special or is_constructor or (is_override and not is_called_in_runs):
+            found.add(method.name)
+    pending = list(methods)
+    while reached := [method for method in pending if method.name in found]:
+        pending = [method for method in pending if method not in reached]
+        found.update(name for method in reached for name in names_used(method.function))
+    return found
+
+
+def _constructors(cls: type) -> list[object]:
+    """Return the functions of a class that run when an instance is made."""
+    if hasattr(cls, "__splitbrain__"):
+        spec = spec_of(cls)
+        return [spec.defaults[part] for part in spec.inner]
+    return [vars(base).get(name) for base in cls.__mro__ for name in ("__init__", "__post_init__")]
+
+
+@cache
+def _uses_of(bundled: type) -> frozenset[str]:
+    return frozenset(name for member in vars(bundled).values() for name in names_used(member))
+
+
+def _inherited_names(cls: type) -> set[str]:
+    return {name for base in cls.__mro__ if _is_bundled(base) for name in vars(base)}
+
+
+def _is_entry_point(method: _Method) -> bool:
+    """Return whether the runtime calls a method. An override of a handler needs no decorator."""
+    members = (vars(base).get(name) for base in method.cls.__mro__ for name in method.names)
+    return method.name == "on_start" or any(hasattr(one, "__handles__") for one in members)
+
+
+def _hiding_class(method: _Method) -> type | None:
+    """Return the first class in the MRO whose method of the same name does not pass the call on."""
+    order, names = method.cls.__mro__, method.names
+    for earlier in order[: order.index(method.owner)]:
+        members = [vars(earlier)[name] for name in sorted(names) if name in vars(earlier)]
+        if members and all(names.isdisjoint(names_used(member)) for member in members):
+            return earlier
+    return None
+
+
+def _is_replaced(method: _Method) -> bool:
+    """Return whether the user's own subclass overrides a method, which is no oversight."""
+    hiding = _hiding_class(method)
+    return hiding is not None and issubclass(hiding, method.owner)
+
+
+def _is_unedited_copy(method: _Method) -> bool:
+    bundled = (base for base in method.cls.__mro__ if _is_bundled(base))
+    originals = (function_of(vars(base).get(method.name)) for base in bundled)
+    own = _instructions(real_code(method.function))
+    return any(one is not None and _instructions(one.__code__) == own for one in originals)
+
+
+def _instructions(code: CodeType) -> tuple[object, ...]:
+    """Return what code does, without its place in a file."""
+    constants = (_instructions(one) if isinstance(one, CodeType) else one for one in code.co_consts)
+    return code.co_code, code.co_names, *constants
+
+
+def _is_silenced(method: _Method) -> bool:
+    code = real_code(method.function)
+    lines = linecache.getlines(code.co_filename)[code.co_firstlineno - 1 :]  # decorators come first
+    definition = next((line for line in lines if line.lstrip().startswith("def ")), "")
+    return _SILENCED.search(definition) is not None
+
+
+def _find_obstacle(method: _Method, classes: Iterable[type]) -> str:
+    """Say why no run can call a method, or return "" if another run might."""
+    if hiding := _hiding_class(method):
+        return (
+            f"{hiding.__name__}.{method.name} hides it; list {method.owner.__name__} first among "
+            f"the bases of {method.cls.__name__}"
+        )
+    inherited = _inherited_names(method.cls)
+    if _is_entry_point(method) or method.names & inherited or _is_mentioned(method, classes):
+        return ""
+    cause = "it overrides nothing, and no method calls it"
+    hint = did_you_mean(method.name, _overridable_methods(method.cls))
+    return f"{cause}; {hint}" if hint else cause
+
+
+def _is_mentioned(method: _Method, classes: Iterable[type]) -> bool:
+    """Return whether another method uses a method's name. Its own ``super()`` call is no use."""
+    for base in (base for cls in classes for base in cls.__mro__[:-1]):
+        if _is_bundled(base):
+            used: Collection[str] = _uses_of(base)
+        else:
+            others = (one for one in vars(base).values() if function_of(one) is not method.function)
+            used = {name for member in others for name in names_used(member)}
+        if method.name in used:
+            return True
+    return False
+
+
+def _overridable_methods(cls: type) -> list[str]:
+    bundled = (base for base in cls.__mro__ if _is_bundled(base))
+    return sorted(
+        {name for base in bundled for name, one in vars(base).items() if function_of(one)}
+    )
