@@ -53,6 +53,15 @@ class Disk:
     """The active disk faults, as (kind, usage counter) pairs."""
     unread: list[Any] = field(default_factory=list)
     """The usage counters of the faults whose damage no boot has read yet."""
+    lost_fields: set[str] = field(default_factory=set)
+    """The fields that a fault has left with another value than the last fsync promised."""
+    lost_by_restart: list[frozenset[str]] = field(default_factory=list)
+    """The `lost_fields` that each restart has met, for checks that must not blame the process."""
+
+    def record_restart(self) -> None:
+        """Record that the node restarts from the stored data, which its memory then agrees with."""
+        self.lost_by_restart.append(frozenset(self.lost_fields))
+        self.lost_fields.clear()
 
     def record_read(self) -> None:
         """Record that a boot has read the stored data, and so has met any damage to it."""
@@ -98,6 +107,8 @@ class Disk:
             return
         for changes in done:
             self.stored.update(changes)
+            if self.lost_fields:
+                self.lost_fields.difference_update(changes)
 
     def persist_falsely_synced_writes(self) -> None:
         """Persist the writes that a faulty disk reported as synced without storing them.
@@ -106,6 +117,7 @@ class Disk:
         """
         for changes in self.acknowledged:
             self.stored.update(changes)
+            self.lost_fields.difference_update(changes)
         self.acknowledged.clear()
 
     def lose_power(self) -> int:
@@ -116,6 +128,7 @@ class Disk:
         lost = len(self.unsynced) + len(self.acknowledged)
         if self.acknowledged:
             self.increment_fault_hit_counts("lose-unsynced", len(self.acknowledged))
+            self.lost_fields.update(*self.acknowledged)
         if self.torn and self.unsynced:
             self.tear_last_write()
         self.unsynced.clear()
@@ -129,10 +142,14 @@ class Disk:
         self.increment_fault_hit_counts("torn")
         last = self.unsynced[-1]
         names = list(last)
-        self.stored.update({name: last[name] for name in names[: len(names) // 2]})
+        kept = {name: last[name] for name in names[: len(names) // 2]}
+        self.stored.update(kept)
+        if kept or len(self.unsynced) > 1:  # otherwise the disk is as the last fsync left it
+            self.lost_fields.update(*self.unsynced)
 
     def wipe(self) -> None:
         """Erase all data, pending writes and corruption marks."""
+        self.lost_fields.update(self.stored, *self.unsynced, *self.acknowledged)
         self.stored.clear()
         self.damaged.clear()
         self.unsynced.clear()
@@ -150,6 +167,7 @@ class Disk:
         name = rng.choice(sorted(self.stored))
         if fault is None:
             del self.stored[name]
+            self.lost_fields.add(name)
         else:
             self.damaged[fault] = name
         return True

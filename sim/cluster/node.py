@@ -154,6 +154,7 @@ class Node(NodeState):
         if self.disk is None:
             return {}
         self.process = recovered(self.process, dict(self.disk.stored))
+        self.disk.record_restart()
         if self.cluster.recorder is None or self.held is None:
             return {}
         on_disk = durable_state(self.process)

@@ -30,6 +30,7 @@ from splitbrain.protocols.step import (
     Send,
     SetTimer,
     Start,
+    durable_state,
     validate_message,
 )
 from splitbrain.protocols.values import NodeId
@@ -40,6 +41,7 @@ from splitbrain.sim.cluster.instrumented_step import InstrumentedContext
 from splitbrain.sim.cluster.network_rules import Envelope
 from splitbrain.sim.cluster.node import Node
 from splitbrain.sim.cluster.recorder import Recorder
+from splitbrain.sim.cluster.state_diff import has_changed
 from splitbrain.sim.cluster.step_events import effect_to_trace_dict
 
 T = TypeVar("T")
@@ -92,6 +94,8 @@ class Replayer:
         """
         self.advance_clock_to(at_us)
         context = self._contexts[node]
+        if context.incarnations:
+            _record_lost_fields(context.node, process)
         context.node.process, context.node.up = process, True
         context.discard_pending()
         if baseline is not None:
@@ -113,6 +117,15 @@ class Replayer:
         return self._contexts[node].replay_step(recorded)
 
 
+def _record_lost_fields(node: Node, restarted: Any) -> None:
+    """Record which durable fields a real disk did not give back as the last step left them."""
+    disk, on_disk = node.ensure_disk(), durable_state(restarted)
+    for name, value in durable_state(node.process).items():
+        if has_changed(value, on_disk.get(name)):
+            disk.lost_fields.add(name)
+    disk.record_restart()
+
+
 class _ReplayContext(InstrumentedContext):
     """A handler context that records replayed effects without sending or setting timers."""
 
@@ -121,7 +134,7 @@ class _ReplayContext(InstrumentedContext):
     def __init__(self, node: Node, recorder: Recorder | None) -> None:
         super().__init__(node, recorder)
         node.stepping = self
-        node.disk = Disk()  # signals to checks that a crash may lose unsynced writes
+        node.disk = Disk()  # tells checks what a crash has lost
         self.incarnations = 0
         self.boot_cause = -1  # the event that brought the node up
         self._timers: dict[Any, int] = {}  # timer → id of the step that set it

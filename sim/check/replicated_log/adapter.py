@@ -38,6 +38,7 @@ NEEDS = {
     "last_applied": "an integer field `last_applied`",
     "durability": "a durable `commit_index`, because `last_applied` is durable",
     "match_index": "a field `match_index` that maps node ids to indexes",
+    "match_by_id": "a `match_index` whose keys are node ids",
     "machine": "the state machine in a field `machine`, comparable with ==",
     "snapshot": "a field `snapshot`: None, or a value with `last_index` and `last_term`",
     "members": "a fixed membership in which every server votes",
@@ -150,7 +151,7 @@ class RaftAdapter:
         log = self._read_log(process, commit)
         applied = self._read_optional_field(process, "last_applied", self._convert_last_applied)
         snapshot = self._read_optional_field(process, "snapshot", self._convert_snapshot)
-        match = self._read_optional_field(process, "match_index", _convert_match_indexes)
+        match = self._read_optional_field(process, "match_index", self._convert_match_index)
         machine = self._read_optional_field(process, "machine", _require_comparable_machine)
         # The arguments are positional for speed: this runs after every step. See `State` for names.
         return State(
@@ -185,6 +186,12 @@ class RaftAdapter:
 
     def _convert_last_applied(self, value: Any) -> int:
         return _require_integer("last_applied", value) + self._applied_shift
+
+    def _convert_match_index(self, value: Any) -> Any:
+        match = _convert_match_indexes(value)
+        if any(peer not in self._configuration.voters for peer, _ in match.raw_items()):
+            self.unmet.add("match_by_id")
+        return match
 
     def _convert_snapshot(self, value: Any) -> _Snapshot | None:
         if value is None:

@@ -5,8 +5,8 @@ single entry and a single preceding term, so logs that agree there agree on all 
 This costs one lookup per entry that a node appends.
 
 The terms of snapshots are compared too, because compaction may leave no entry to compare. A server
-that lost its disk still counts as holding the entries that it acknowledged, so the loss itself is
-not a violation, although its consequences may be.
+whose disk lost entries still counts as holding them, so the loss itself is not a violation,
+although its consequences may be.
 """
 
 from __future__ import annotations
@@ -51,14 +51,12 @@ def _record_vote(s: Step) -> str | None:
 
 @_rule("record lost entries", "", on.STEPS)
 def _record_log_loss_on_recovery(s: Step) -> str | None:
-    """Record that the node recovered from a crash with a shorter log.
+    """Record what the node had before a restart in which its disk lost entries or the term.
 
     This rule never reports a violation itself.
     """
-    # `before` is None in the first step after a crash, while `earlier` keeps the pre-crash state.
-    earlier = s.earlier if s.before is None else None
-    if earlier is not None and s.now.log.last_index < earlier.log.last_index:
-        s.known.lossy.add(s.node.id)
+    if s.earlier is not None and s.disk_lost("log", "snapshot", "current_term"):
+        s.known.lossy.setdefault(s.node.id, []).append(s.earlier)
     return None
 
 
@@ -202,7 +200,7 @@ def _check_leader_completeness(s: Step) -> str | None:
         s.cite_entry(index, entry)
         extent = f"ends at entry {log.last_index}" if log.last_index else "is empty"
         return f"leads term {s.now.term} without the committed entry {index}: its log {extent}"
-    if entry is not None and index >= log.first and log[index].term != entry.term:
+    if not s.now.may_hold(index, known.committed_term(index)):
         s.cite_entry(index, entry)
         return f"leads term {s.now.term} with a different entry at the committed index {index}"
     return None
@@ -223,12 +221,16 @@ def _check_state_machine_safety(s: Step) -> str | None:
     # have changed any entry, so compare them all again.
     start = 1 if s.before is None else min(known.compared.get(node, 0), s.last_unchanged_index) + 1
     known.compared[node] = commit
+    conflict = _record_compacted_commits(s, start) if start < log.first else None
     index = known.record_committed(log, max(start, log.first), min(commit, log.last_index))
     if index is not None:
-        s.cite_entry(index, known.committed[index])
+        conflict = index, log[index].term
+    if conflict is not None:
+        index, term = conflict
+        s.cite_entry(index, known.committed.get(index))
         return (
-            f"committed an entry at index {index} (term {log[index].term}) that differs from the "
-            f"one already committed (term {known.committed[index].term})"
+            f"committed an entry at index {index} (term {term}) that differs from the "
+            f"one already committed (term {known.committed_term(index)})"
         )
     if commit > known.highest:
         known.highest = commit
@@ -238,19 +240,31 @@ def _check_state_machine_safety(s: Step) -> str | None:
     return None
 
 
+def _record_compacted_commits(s: Step, start: int) -> tuple[int, int] | None:
+    """Record the entries from ``start`` on that this step has both committed and compacted.
+
+    Return the index and term of one that differs from the entry already committed.
+    """
+    log = s.now.log
+    last = min(s.now.commit_index, log.first - 1)
+    term = s.term_at(last)
+    if term is None and len(log) and last == log.first - 1:
+        # The first entry that was kept knows the term of its predecessor, or has -1 for it.
+        _, term = s.known.places.get(log.first, {}).get(log[log.first].term, (None, -1))
+    return None if term is None or term < 0 else s.known.record_compacted(start, last, term)
+
+
 @_rule("only current-term entries commit directly", "§5.4.2", on.LEADER_COMMITS, "commit_index")
 def _check_commits_current_term(s: Step) -> str | None:
     before, now = s.before, s.now
     if before is None or not now.is_leader or now.commit_index <= before.commit_index:
         return None
-    index, log = now.commit_index, now.log
-    if log.first <= index <= log.last_index and log[index].term != now.term:
-        s.index = index
-        return (
-            f"directly committed index {index} of term {log[index].term} as leader of "
-            f"term {now.term}"
-        )
-    return None
+    index = now.commit_index
+    term = s.term_at(index)
+    if term is None or term == now.term:
+        return None
+    s.index = index
+    return f"directly committed index {index} of term {term} as leader of term {now.term}"
 
 
 @_rule(
@@ -261,19 +275,11 @@ def _check_commits_current_term(s: Step) -> str | None:
     needs="members",
 )
 def _check_committed_on_majority(s: Step) -> str | None:
-    before, now, known = s.before, s.now, s.known
+    before, now = s.before, s.now
     if before is None or not now.is_leader or now.commit_index <= before.commit_index:
         return None
     index = now.commit_index
-    entry = now.log[index] if now.log.first <= index <= now.log.last_index else None
-    states = known.latest_states
-    holders = {
-        node
-        for node in now.configuration.members()
-        if node == s.node.id
-        or node in known.lossy
-        or _may_hold_entry(states.get(node), index, entry)
-    }
+    holders = find_holders(s, index)
     if is_quorum(now.configuration, holders):
         return None
     s.index, s.supporters = index, holders
@@ -281,13 +287,17 @@ def _check_committed_on_majority(s: Step) -> str | None:
     return f"committed index {index}, which only {', '.join(sorted(holders))} {verb}"
 
 
-def _may_hold_entry(state: Any, index: int, entry: Any) -> bool:
-    if state is None:
-        return True  # an unmonitored node is assumed to have the entry
-    log = state.log
-    if log.first <= index <= log.last_index:
-        return entry is None or bool(log[index].term == entry.term)
-    return index < log.first or (state.snapshot is not None and state.snapshot.last_index >= index)
+def find_holders(s: Step, index: int) -> set[str]:
+    """Return the members that hold the leader's entry, or did until their disk lost it."""
+    term, states = s.term_at(index), s.known.latest_states
+    holders = set()
+    for node in s.now.configuration.members():
+        if node == s.node.id or node not in states:  # an unmonitored node is assumed to have it
+            holders.add(node)
+            continue
+        if any(one.may_hold(index, term) for one in (states[node], *s.known.lossy.get(node, ()))):
+            holders.add(node)
+    return holders
 
 
 @_rule(EQUAL_STATES, "§2", on.MACHINES, "last_applied", needs="last_applied machine")
@@ -303,8 +313,8 @@ def _check_snapshots_agree(s: Step) -> str | None:
     if snapshot is None:
         return None
     difference = compare_applied_state(s, s.known.machines, snapshot.last_index, snapshot)
-    entry = s.known.committed.get(snapshot.last_index)
-    if difference is None and entry is not None and entry.term != snapshot.last_term:
+    term = s.known.committed_term(snapshot.last_index)
+    if difference is None and term is not None and term != snapshot.last_term:
         return f"has a snapshot up to {snapshot.last_index} with a wrong last term"
     return difference or _check_snapshot_configuration(s, snapshot)
 
@@ -319,12 +329,21 @@ def _check_snapshot_configuration(s: Step, snapshot: Any) -> str | None:
         for index, configuration in s.now.configurations
         if index <= snapshot.last_index
     ]
-    if covered and covered[-1] == snapshot.configuration:
-        return None
-    return (
-        f"has a snapshot up to {snapshot.last_index} with the configuration "
-        f"{snapshot.configuration}, which is not the one at that index"
-    )
+    index, configuration = snapshot.last_index, snapshot.configuration
+    subject = f"has a snapshot up to {index} with the configuration {configuration}"
+    if not covered or covered[-1] != configuration:
+        return f"{subject}, which is not the one at that index"
+    # A server that installs a snapshot copies its own list from it, so compare with the server
+    # that took it. One that joined later may have a snapshot without voters, which proves nothing.
+    others = s.known.snapshot_configurations.setdefault(index, {})
+    is_installed = s.before is not None and s.now.configurations[0][0] == index
+    if is_installed and configuration not in others:
+        for committed, node in others.items():
+            if committed.voters:
+                s.index, s.other = index, (node, -1)
+                return f"{subject}, but {node} has committed {committed} at that index"
+    others.setdefault(configuration, s.node.id)
+    return None
 
 
 def compare_applied_state(s: Step, record: MachineRecord, index: int, state: Any) -> str | None:

@@ -72,6 +72,10 @@ def passes_fast_path(
                 old_match_index, match_index, old_next_index, next_index, log.last_index
             ):
                 return False
+            if match_index is not old_match_index and not _record_true_matches(
+                known, node, log, old_match_index, match_index
+            ):
+                return False
     if commit != old_commit or applied != old_applied:
         if not old_commit <= commit <= log.last_index or not old_applied <= applied <= commit:
             return False
@@ -169,6 +173,25 @@ def _is_valid_match_index_change(
             return False
         if matched >= next_index.get(peer, last_index + 1):
             return False
+    return True
+
+
+def _record_true_matches(
+    known: ClusterRecord, leader: str, log: Any, old_match_index: Any, match_index: Any
+) -> bool:
+    """Record each changed ``match_index``, and return whether all those logs have the entry."""
+    latest = known.latest
+    for peer in match_index.changed_since(old_match_index):
+        index = match_index[peer]
+        if peer != leader:
+            if peer not in latest:
+                continue
+            peer_log = latest[peer][_LOG]
+            if index < log.first or not peer_log.first <= index <= peer_log.last_index:
+                return False
+            if peer_log[index].term != log[index].term:
+                return False
+        known.record_acknowledged(peer, index)
     return True
 
 

@@ -27,7 +27,7 @@ _PROGRESS = ("match_index", "next_index")
 @_rule("terms are monotone", "figure 2", on.TERM_CHANGES, "current_term")
 def _check_term_monotone(s: Step) -> str | None:
     old = s.earlier
-    if old is not None and s.now.term < old.term and s.is_disk_intact:
+    if old is not None and s.now.term < old.term and not s.disk_lost("current_term"):
         return f"went back from term {old.term} to {s.now.term}"
     return None
 
@@ -35,9 +35,9 @@ def _check_term_monotone(s: Step) -> str | None:
 @_rule("one vote per term", "§5.2", on.VOTES, "current_term", "voted_for")
 def _check_one_vote_per_term(s: Step) -> str | None:
     old, now = s.earlier, s.now
-    if old is None or now.term != old.term or old.voted_for is None or not s.is_disk_intact:
+    if old is None or now.term != old.term or old.voted_for is None:
         return None
-    if now.voted_for != old.voted_for:
+    if now.voted_for != old.voted_for and not s.disk_lost("voted_for", "current_term"):
         return f"changed its vote in term {now.term} from {old.voted_for} to {now.voted_for}"
     return None
 
@@ -140,7 +140,7 @@ def _check_log_times_monotone(s: Step) -> str | None:
 @_rule("snapshots are monotone", "§7", on.SNAPSHOTS, "snapshot", needs="snapshot")
 def _check_snapshot_monotone(s: Step) -> str | None:
     old, now = s.earlier, s.now
-    if old is None or old.snapshot is None or not s.is_disk_intact:
+    if old is None or old.snapshot is None or s.disk_lost("snapshot"):
         return None
     upto = 0 if now.snapshot is None else now.snapshot.last_index
     if upto < old.snapshot.last_index:

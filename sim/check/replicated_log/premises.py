@@ -12,12 +12,13 @@ from splitbrain.sim.check.replicated_log.state import Premise, Step
 # Plain integers, because enum.Flag is too slow for the fast path.
 LEADER, NON_LEADER, LOG, COMMIT, APPLY, PROGRESS, ACK, LEASE = (1 << n for n in range(8))
 _TERM, _VOTE, _FOLLOW, _SNAPSHOT, _CONFIGURATION, _SAMPLE = (1 << n for n in range(8, 14))
-_ELECTED, _AFTER_COMMIT, _AFTER_LEASE = (1 << n for n in range(14, 17))
+_ELECTED, _AFTER_COMMIT, _AFTER_LEASE, _RESTART = (1 << n for n in range(14, 18))
 
 
 # A step is an instance of a premise if its kind has all of the premise's flags.
 STEPS = Premise("steps", 0)
 TERM_CHANGES = Premise("term changes and restarts", _TERM)
+RESTARTS = Premise("restarts", _RESTART)
 VOTES = Premise("votes", _VOTE)
 ELECTIONS = Premise("elections", _ELECTED)
 ELECTIONS_AFTER_COMMIT = Premise("elections after a commit", _ELECTED | _AFTER_COMMIT)
@@ -51,7 +52,7 @@ def classify_step(s: Step) -> int:
             kind |= _AFTER_LEASE
     if old is None:
         if s.earlier is not None:  # a restart
-            kind |= _TERM
+            kind |= _TERM | _RESTART
             if s.earlier.voted_for:
                 kind |= _VOTE
         return kind

@@ -1,4 +1,4 @@
-"""Former names of the Raft invariants, which assignments and stored results still contain."""
+"""The history of the Raft invariants' names, which assignments and stored results contain."""
 
 from __future__ import annotations
 
@@ -15,6 +15,12 @@ FORMER_RULE_NAMES = {
     "the latest configuration counts": "servers use the latest configuration",
     "leases need a bound": "leases need a clock drift bound",
 }
+
+ADDED_RULES = {
+    "acknowledged entries are durable": (1, 0),
+    "match_index_is_replicated": (1, 0),
+}
+"""The release that added each rule. An older assignment cannot list it under ``may_skip``."""
 
 
 def current_rule_name(name: str) -> str:

@@ -7,6 +7,7 @@ from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from splitbrain.sim.check.replicated_log.disk_losses import is_role_lost
 from splitbrain.sim.check.replicated_log.machines import MachineRecord
 from splitbrain.sim.check.result import Obligation
 
@@ -61,6 +62,22 @@ class State(NamedTuple):
         """Whether the node considers itself leader."""
         return bool(self.role._name_ == "LEADER")
 
+    def term_at(self, index: int) -> int | None:
+        """Return the term of an entry that is in the log or ends the snapshot, or else None."""
+        if self.log.first <= index <= self.log.last_index:
+            return int(self.log[index].term)
+        if self.snapshot is not None and self.snapshot.last_index == index:
+            return int(self.snapshot.last_term)
+        return None
+
+    def may_hold(self, index: int, term: int | None) -> bool:
+        """Return whether the log or snapshot reaches ``index``, with no term known to differ."""
+        own = self.term_at(index)
+        if own is not None:
+            return term is None or own == term
+        is_in_snapshot = self.snapshot is not None and index < self.snapshot.last_index
+        return index < self.log.first or is_in_snapshot
+
 
 Values = tuple[Any, ...]
 """The fields of a `State` as a plain tuple, which costs a third as much and usually suffices."""
@@ -76,13 +93,17 @@ class ClusterRecord:
         votes: Term → voter → candidate.
         votes_cast: Every (term, voter, candidate), including votes that were later changed.
         committed: Committed entries by index.
+        compacted_terms: The terms of the committed entries that only a snapshot has shown.
+        snapshot_configurations: Index → each configuration that a snapshot up to it had → a node
+            with that snapshot.
         highest: The highest committed index.
         committed_in: The highest index first committed in each term.
         committed_by: The trace event that raised ``highest`` to each index.
         places: Index → term → the entry and the term of its predecessor.
         machines: The state machine and sessions after each sampled index.
         latest: Each node's state after its last step.
-        lossy: Nodes that recovered with a shorter log.
+        acknowledged: How much of each node's log a leader has counted it as holding.
+        lossy: For each node whose disk has lost its log or term, the states before the losses.
         tally: The number of checked steps of each kind; see `premises`.
     """
 
@@ -94,6 +115,8 @@ class ClusterRecord:
         self.votes: dict[int, dict[str, str]] = {}
         self.votes_cast: set[tuple[int, str, str]] = set()
         self.committed: dict[int, Any] = {}
+        self.compacted_terms: dict[int, int] = {}
+        self.snapshot_configurations: dict[int, dict[Any, str]] = {}
         self.highest = 0
         self.committed_in: dict[int, int] = {}
         self.committed_by: dict[int, int] = {}
@@ -102,7 +125,9 @@ class ClusterRecord:
         self.latest: dict[str, Values] = {}
         self.compared: dict[str, int] = {}  # node → how far its committed entries were compared
         self.sampled: dict[str, Any] = {}  # node → its sessions at the last sampled index
-        self.lossy: set[str] = set()
+        self.acknowledged: dict[str, int] = {}
+        self.lossy: dict[str, list[State]] = {}
+        self._restarts_seen: dict[str, int] = {}
         self.tally: defaultdict[int, int] = defaultdict(int)
         self._steps = 0
         self._forgotten = 0  # the records below this index have been dropped
@@ -123,10 +148,52 @@ class ClusterRecord:
             entry = log[index]
             first = committed.get(index)
             if first is None:
+                if self.compacted_terms.get(index, entry.term) != entry.term:
+                    return index
                 committed[index] = entry
             elif first is not entry and first != entry:
                 return index
         return None
+
+    def record_compacted(self, start: int, last: int, term: int) -> tuple[int, int] | None:
+        """Record as committed the entries from ``start`` to ``last``, which a node has compacted.
+
+        By log matching, the ``term`` of the last one identifies them all among the entries that any
+        log has held. Return an index and its term if another entry was committed there earlier.
+        """
+        for index in range(last, max(start, self._forgotten) - 1, -1):
+            first_term = self.committed_term(index)
+            if first_term is not None:
+                return None if first_term == term else (index, term)
+            place = self.places.get(index, {}).get(term)
+            if place is None:  # it was appended in the same step too
+                self.compacted_terms[index] = term
+                break
+            self.committed[index], term = place
+            if term < 0:
+                break
+        return None
+
+    def committed_term(self, index: int) -> int | None:
+        """Return the term of the entry that was committed at ``index``, if it is known."""
+        entry = self.committed.get(index)
+        return self.compacted_terms.get(index) if entry is None else int(entry.term)
+
+    def record_acknowledged(self, node: str, index: int) -> None:
+        """Record that a leader counts ``node`` as holding its log up to ``index``."""
+        if index > self.acknowledged.get(node, 0):
+            self.acknowledged[node] = index
+
+    def take_disk_losses(self, node: Node) -> frozenset[str]:
+        """Return the fields that a node's disk has lost in the restarts since the last call.
+
+        There are several restarts if the node crashed again before its first step was durable.
+        """
+        if node.disk is None:
+            return frozenset()
+        losses = node.disk.lost_by_restart[self._restarts_seen.get(node.id, 0) :]
+        self._restarts_seen[node.id] = len(node.disk.lost_by_restart)
+        return frozenset().union(*losses)
 
     def find_first_commit(self, index: int) -> int:
         """Return the trace event in which ``index`` was first committed, or -1."""
@@ -139,8 +206,8 @@ class ClusterRecord:
     def _calls_at(self, indexes: range) -> list[object]:
         """Return the clients' calls in the entries that seem committed at ``indexes``.
 
-        ``committed`` lacks an entry that was compacted in the step that committed it. We find it in
-        ``places``, by the term that its successor gives, or else guess the highest term.
+        ``committed`` may lack an entry that was compacted in the step that committed it. We find it
+        in ``places``, by the term that its successor gives, or else guess the highest term.
         """
         calls = []
         term = -1
@@ -172,6 +239,8 @@ class ClusterRecord:
         self._forgotten_calls += self._calls_at(compacted)  # the history holds them anyway
         for index in compacted:
             self.committed.pop(index, None)
+            self.compacted_terms.pop(index, None)
+            self.snapshot_configurations.pop(index, None)
             self.places.pop(index, None)
             self.committed_by.pop(index, None)
         self._forgotten = max(self._forgotten, min(low, self.highest))
@@ -183,12 +252,13 @@ class Step:
     ``now`` is the new state and ``earlier`` the previous one, even across a crash. ``before`` is
     the same as ``earlier``, but None after a crash. A rule sets ``index`` if its violation concerns
     a log entry, and ``other`` to the node that it conflicts with and, if known, that node's event.
-    A majority rule sets ``supporters`` to the voters or replicas that were too few.
+    A majority rule sets ``supporters`` to the voters or replicas that were too few. After a
+    restart, ``lost_fields`` names the durable fields that the node's disk has lost.
     """
 
     __slots__ = (
-        "_kept", "before", "earlier", "entry", "event", "index", "known", "node", "now", "other",
-        "supporters",
+        "_kept", "before", "earlier", "entry", "event", "index", "known", "lost_fields", "node",
+        "now", "other", "supporters",
     )  # fmt: skip
 
     def __init__(
@@ -197,6 +267,7 @@ class Step:
         self.node, self.now, self.known, self.event = node, now, known, event
         self.other: tuple[str, int] | None = None
         self.supporters: Collection[str] = ()
+        self.lost_fields: Collection[str] = ()
         self.earlier = earlier
         # Item 0 is the process, which a restart replaces with a new object.
         self.before = earlier if earlier is not None and earlier[0] is now[0] else None
@@ -219,11 +290,21 @@ class Step:
 
     @property
     def is_disk_intact(self) -> bool:
-        """Whether the node must still have all the durable state that it had before this step.
+        """Whether the node must still have all the durable state that it had before this step."""
+        return not self.lost_fields
 
-        This is false after a restart with a simulated disk, since a crash may lose unsynced writes.
-        """
-        return self.before is not None or self.node.disk is None
+    def disk_lost(self, *roles: str) -> bool:
+        """Return whether this step is a restart in which the disk lost one of these fields."""
+        if self.is_disk_intact:
+            return False
+        return any(is_role_lost(self.now.process, role, self.lost_fields) for role in roles)
+
+    def term_at(self, index: int) -> int | None:
+        """Return the term of one of the node's entries, if known, even a compacted one."""
+        term, before = self.now.term_at(index), self.before
+        if term is None and before is not None and self.now.is_leader and before.is_leader:
+            return before.term_at(index)  # a leader only appends
+        return term
 
     def new_entries(self) -> Iterator[tuple[int, Any]]:
         """Iterate over ``(index, entry)`` for the entries that this step added to the log."""

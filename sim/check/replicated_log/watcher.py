@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from splitbrain.protocols.contract import declaration_of, has_role
 from splitbrain.protocols.spec import spec_of
 from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.replicated_log.acknowledgement_rules import ACKNOWLEDGEMENT_RULES
 from splitbrain.sim.check.replicated_log.adapter import (
     NEEDS,
     RaftAdapter,
@@ -53,7 +54,7 @@ if TYPE_CHECKING:
     from splitbrain.sim.cluster.node import Node
 
 
-RULES: tuple[Rule, ...] = (*NODE_RULES, *CLUSTER_RULES, *MEMBER_RULES)
+RULES: tuple[Rule, ...] = (*NODE_RULES, *CLUSTER_RULES, *MEMBER_RULES, *ACKNOWLEDGEMENT_RULES)
 """All Raft invariants, in the order in which they are checked."""
 
 COMMITTED = Obligation(
@@ -350,6 +351,8 @@ class ReplicatedLogInvariants:
         known.latest[node.id] = now
         before = None if earlier is None else State(*earlier)
         step = Step(node, before, State(*now), known, event)
+        if step.before is None:
+            step.lost_fields = known.take_disk_losses(node)
         adapter = self._adapters.get(node.id)
         unmet = None if adapter is None else adapter.unmet  # needs that this server does not meet
         if unmet and self._doubtful:

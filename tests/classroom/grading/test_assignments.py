@@ -137,3 +137,21 @@ def test_seeded_bug_violates_the_rule_of_the_handout(name, bug, rule):
     source = patched(name, *patch).encode()
     outcome = run_submission(Assignment(spec, assignment.files), source, Event())[stage]
     assert outcome.status == "failed" and rule in outcome.property, outcome
+
+
+@pytest.mark.parametrize(("release", "status"), [("0.9", "passed"), ("1.0", "failed")])
+def test_a_rule_that_is_newer_than_the_assignment_may_be_skipped(release, status):
+    """With a key that is no node id, `match_index` cannot be compared with the followers' logs."""
+    assignment = load_assignment("raft").select(["replication"])
+    (stage,) = assignment.spec.stages
+    first = stage.scenarios[0] | {"release": release, "seeds": [1]}
+    spec = msgspec.structs.replace(
+        assignment.spec,
+        limits=Limits(shrink_runs=0),
+        stages=[msgspec.structs.replace(stage, scenarios=[first])],
+    )
+    source = patched(
+        "raft", "fromkeys(self.peers, 0)", 'fromkeys((*self.peers, "spare"), 0)'
+    ).encode()
+    outcome = run_submission(Assignment(spec, assignment.files), source, Event())["replication"]
+    assert outcome.status == status, outcome

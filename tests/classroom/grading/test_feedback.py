@@ -92,7 +92,7 @@ def test_response_without_an_outcome_fails_the_stage_and_names_its_sender():
 def test_invariant_of_the_handout_is_stated_as_its_own_sentence():
     stage, *patch = BUGS["raft"]["always-truncates"]
     explanation = grade("raft", patched("raft", *patch), stage).explanation
-    assert explanation.property == checks.match_index_is_replicated.__doc__.rstrip(".")
+    assert "match_index[peer] is an index up to which the peer's log" in explanation.property
     assert "removed an entry that it had acknowledged" in explanation.happened
 
 

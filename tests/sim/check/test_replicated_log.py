@@ -34,6 +34,7 @@ NODES = ("n1", "n2", "n3")
 NOTES = (  # what other rules rest on
     "record votes",
     "record lost entries",
+    "match_index_is_replicated",
     "election safety",
     "state machine safety",
 )
@@ -209,6 +210,29 @@ class KeepsLease(RaftServer):
             super().receive_request_vote(ctx, src, m)
 
 
+class RestartsWithoutLog(RaftServer):
+    """Does not load its log."""
+
+    def on_start(self, ctx: Context) -> None:
+        self.log = Log()
+        super().on_start(ctx)
+
+
+class CountsUnsentEntries(RaftServer):
+    """Counts one follower as holding an entry as soon as it appends it."""
+
+    def append_entry(self, ctx: Context, command: object) -> None:
+        super().append_entry(ctx, command)
+        self.match_index = self.match_index.set(peer(self), self.last_index)
+        self.next_index = self.next_index.set(peer(self), self.last_index + 1)
+
+
+def restart_leader(cluster: Any) -> None:
+    at = who_leads(cluster)
+    cluster.crash(at)
+    cluster.recover(at)
+
+
 def crash_leader(cluster: Any) -> None:
     cluster.crash(who_leads(cluster))
 
@@ -292,6 +316,8 @@ WRONG: dict[str, tuple[Any, ...]] = {
         hand_over,
         {"reads": "lease", "clock_drift_ppm": 100, "election_timeout_us": (SECOND, 1200 * MS)},
     ),
+    "acknowledged entries are durable": (RestartsWithoutLog, restart_leader, {"snapshot_every": 0}),
+    "match_index_is_replicated": (CountsUnsentEntries,),
 }
 
 
@@ -396,7 +422,9 @@ def test_fast_path_finds_the_same_violations_as_the_full_rules(name: str, has_di
     assert (swift.result().verdict == "ok") is (name == "nothing")
     assert (swift.index, str(swift.rule)) == (thorough.index, str(thorough.rule))
     assert swift.states == thorough.states
-    for known in ("leaders", "committed", "committed_in", "places", "compared", "highest"):
+    for known in (
+        *("leaders", "committed", "committed_in", "places", "compared", "highest", "acknowledged"),
+    ):
         assert getattr(swift.known, known) == getattr(thorough.known, known), known
 
 
@@ -512,15 +540,15 @@ def test_every_rule_is_checked_at_each_boot_although_its_field_is_unchanged() ->
 def test_a_leader_whose_voter_changed_its_vote_is_not_said_to_lack_that_vote() -> None:
     scenario = {
         "protocol": "raft",
-        "mistake": "vote-not-durable",
         "parameters": {"pre_vote": False, "sticky_leader": False},
         "nodes": 3,
         "link": {"latency": "10ms"},
-        "disk": {"sync": "10us"},  # with a disk, the loss of a vote is no violation by itself
+        "disk": {"sync": "10us"},
         "faults": [
             {"at": "1ms", "fire": "n1", "type": "ElectionTimeout"},
             {"at": "5ms", "fire": "n2", "type": "ElectionTimeout"},
             {"at": "12ms", "for": "1ms", "crash": "n3"},  # between the two requests
+            {"at": "12500us", "disk": "n3", "fault": "wipe"},  # so the loss itself is no violation
         ],
         "checks": ["replicated-log"],
         "duration": "100ms",

@@ -504,6 +504,7 @@ def votes_go_to_candidates(state: ClusterState) -> bool | str:
 
 def match_index_is_replicated(state: ClusterState) -> bool | str:
     """On a leader, match_index[peer] is an index up to which the peer's log equals the leader's."""
+    # `replicated-log` has a rule of this name. Assignments that list this function keep using it.
     servers = state.items()
     for node, leader in servers:
         if role_of(leader) != "leader" or not isinstance(match := _get(leader, "match_index"), Map):

@@ -51,7 +51,7 @@ from splitbrain.search.shrinking.failing_cases import explicit_scenario
 from splitbrain.search.shrinking.shrink import Shrinker
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.linearizable.activity import OBSERVED
-from splitbrain.sim.check.replicated_log.rule_names import current_rule_name
+from splitbrain.sim.check.replicated_log.rule_names import ADDED_RULES, current_rule_name
 from splitbrain.sim.check.result import Obligation, Result, Violated
 from splitbrain.sim.cluster import Cluster
 
@@ -217,6 +217,7 @@ def _failure(run: RunResult, spec: Spec, stage: Stage) -> Outcome | None:
         return Outcome("failed", check, f"inconclusive: {describe_inconclusive(run, result)}")
     # An assignment asks for more than `run` does: every rule must apply, unless it is excused.
     may_skip = {current_rule_name(rule) for rule in (*spec.may_skip, *stage.may_skip)}
+    may_skip |= {rule for rule, added in ADDED_RULES.items() if run.scenario.release < added}
     for check, result in run.checks:
         for invariant, needs in result.skipped:
             if invariant not in may_skip:

@@ -28,7 +28,6 @@ defaults:
   traffic: {clients: 3, think: 150ms, keys: 2, from: 500ms, until: 6s, client: {timeout: 200ms, deadline: null, backoff: {cap: 100ms}}}
   checks:
     - replicated-log
-    - always: {that: "splitbrain.classroom.grading.checks:match_index_is_replicated"}
     - always: {that: "splitbrain.classroom.grading.checks:votes_go_to_candidates"}
     - linearizable
     - progress: {bound: 3s}
@@ -343,7 +342,6 @@ stages:
                   - {kind: "link:late-duplicate", for: 100ms..1s, by: 50ms..1s}
         checks:
           - replicated-log
-          - always: {that: "splitbrain.classroom.grading.checks:match_index_is_replicated"}
           - always: {that: "splitbrain.classroom.grading.checks:votes_go_to_candidates"}
           - linearizable
           - eventual-leader: {bound: 3s}
