@@ -87,6 +87,15 @@ def describe_for_trace(fault: Fault) -> str:
     return _describe(fault, _Style(for_trace=True))
 
 
+def describe_target(fault: Fault) -> str:
+    """Name what a fault is aimed at, such as "every follower", or return "" if it names nothing."""
+    if isinstance(fault, Partition):
+        targets = fault.groups[0] if fault.groups else ()
+    else:
+        targets = getattr(fault, "targets", None) or getattr(fault, "src", ())
+    return _format_targets(targets) if targets else ""
+
+
 def format_drift(ppm: int) -> str:
     """Describe a clock's rate: in ppm, or as a factor if it is off by a tenth or more."""
     if abs(ppm) < 100_000:

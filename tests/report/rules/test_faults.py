@@ -430,7 +430,7 @@ def test_repetitions_of_a_triggered_fault_are_folded():
 def test_repetitions_with_a_long_text_are_counted():
     fault = repeated(3, link={"from": "n1", "to": ["n2", "n3"]}, delay="5ms", loss="10%")
     (line,) = lines(play(*CHATTER, faults=[fault | {"for": "60ms"}]), max_lines=1)
-    assert line == "100–300 3 link faults for 60ms, every 100ms"
+    assert line == "100–300 3 link faults of n1 for 60ms, every 100ms"
 
 
 def test_crash_is_not_folded_with_the_pauses_of_its_node():

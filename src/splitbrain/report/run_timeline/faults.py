@@ -22,6 +22,7 @@ from splitbrain.report.run_timeline.facts import (
     nodes_of,
     with_verb,
 )
+from splitbrain.scenarios.runs.fault_notes import has_unwritten_direction
 from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.describe import FULL_DISK_CRASH, describe
 from splitbrain.sim.faults.targets import TRIGGER
@@ -163,7 +164,7 @@ def fault_facts(
         is_shown_otherwise = fault.fault.affects == "process" or isinstance(fault.fault, f.Release)
         if is_shown_otherwise or not (fault.acted or is_drawn_cut):
             continue
-        other_faults.append(_fault_fact(fault, role_at))
+        other_faults.append(_fault_fact(record, fault, role_at))
         if fault.left_down:
             yield _left_down_fact(fault, stops)
     for noun, alike in group_by(other_faults, lambda fact: fact.label).items():
@@ -208,9 +209,11 @@ def _stop_facts(record: RunRecord, stops: Iterable[Stop], role_at: RoleAt) -> It
         yield from _with_repair(fact, f"{format_nodes(nodes)} {restart_verb}", record.end_us)
 
 
-def _fault_fact(fault: FaultRecord, role_at: RoleAt) -> Fact:
+def _fault_fact(record: RunRecord, fault: FaultRecord, role_at: RoleAt) -> Fact:
     usage = fault.usage
     text = _describe_fault(usage, partial(_name, role_at, at=fault.began_us))
+    if has_unwritten_direction(usage.fault, record.scenario.get("faults") or ()):
+        text += ", in both directions"
     fact = Fact(fault.began_us, "fault", _describe_faults, usage.targets, text, key=fault.index)
     fact.label = fault.fault.noun
     if usage.used_up_us is None:  # else its text says how many messages it lasted for

@@ -21,6 +21,7 @@ from splitbrain.report.run_timeline.facts import (
     nodes_of,
 )
 from splitbrain.report.run_timeline.faults import is_fact_of
+from splitbrain.sim.faults.describe import describe_target
 from splitbrain.sim.faults.faults import Fault
 from splitbrain.sim.faults.records import FaultRecord
 from splitbrain.sim.faults.usage import Usage
@@ -44,7 +45,7 @@ def fold_repetitions(facts: list[Fact], records: Sequence[FaultRecord]) -> list[
         have_distinct_times = len({fact.at_us for fact in repetitions}) == len(repetitions)
         if have_distinct_times and len(repetitions) >= _MIN_REPETITIONS:
             replacements |= dict.fromkeys(repetitions)
-            replacements[repetitions[0]] = _fold(repetitions)
+            replacements[repetitions[0]] = _fold(repetitions, series[0].fault)
     kept = []
     for fact in facts:
         # The key of a repair is the fact of the fault that it ends.
@@ -70,7 +71,7 @@ def _without_times(fault: Fault) -> Fault:
     return replace(fault, at_us=0, until_us=None, after=after)
 
 
-def _fold(facts: Sequence[Fact]) -> Fact:
+def _fold(facts: Sequence[Fact], fault: Fault) -> Fact:
     first = facts[0]
     nodes = nodes_of(facts)
     gaps = [later.at_us - earlier.at_us for earlier, later in pairwise(facts)]
@@ -78,8 +79,8 @@ def _fold(facts: Sequence[Fact]) -> Fact:
     rhythm = f"{format_lengths(facts) if has_ends else ''}, every {format_range(gaps)}"
     counted = pluralize(len(facts), first.label, "crashes" if first.label == "crash" else "")
     stops_nodes = bool(first.data)  # only the fact of such a fault has data
-    where = f" of {format_nodes(nodes)}" if stops_nodes else ""
-    text = f"{counted}{where}{rhythm}"
+    target = format_nodes(nodes) if stops_nodes else describe_target(fault)
+    text = f"{counted} of {target}{rhythm}" if target else f"{counted}{rhythm}"
     if len({fact.text for fact in facts}) == 1:
         text = first_fitting(f"{first.text}{rhythm} ({len(facts):,} times)", text)
     return Fact(first.at_us, "fault", joined, nodes, text=text, key=text, last_us=facts[-1].at_us)

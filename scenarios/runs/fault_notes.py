@@ -1,0 +1,86 @@
+"""Says what a valid fault did, if its author may have meant something else.
+
+Suppose that a file has ``partition: {isolate: follower}``. A role means every node that has it, so
+four of five servers are cut off, although the word is singular. The fault keeps that meaning, and
+the report gets a note with the form for one follower.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Any
+
+from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.runs.fault_entries import FaultEntry
+from splitbrain.sim.faults import faults as f
+from splitbrain.sim.faults.targets import ALL, TRIGGER
+
+# If two nodes have one of these roles, the protocol has lost track, and not the file's author.
+_ROLES_OF_ONE_NODE = ("leader", "primary")
+
+
+def fault_notes(scenario: Scenario, entries: Sequence[FaultEntry]) -> Iterator[str]:
+    """Yield the notes on the faults that a user wrote, and that had an effect."""
+    if scenario.has_generated_faults or scenario.drawn:
+        return
+    listed = scenario.raw.get("faults") or ()
+    # The plan begins with the first fault of each entry, in the order of the file.
+    for entry, written in zip(entries, listed, strict=False):
+        if not entry.is_listed or not entry.acted:
+            continue
+        name = f"faults.{entry.first.index}"
+        yield from _late_crash(name, entry.first.fault)
+        yield from _role_of_several(name, entry)
+        if has_unwritten_direction(entry.first.fault, [written]):
+            yield f"{name} acts in both directions; for one direction, add `both: false`"
+
+
+def has_unwritten_direction(fault: f.Fault, written: Iterable[Mapping[str, Any]]) -> bool:
+    """Return whether a fault acts both ways, and an entry of its kind does so only by default."""
+    if not isinstance(fault, f.Link | f.Hold) or not fault.both or fault.src == fault.dst:
+        return False
+    keyword = f.NAMES[type(fault)]
+    ends = (entry.get(keyword) for entry in written if "both" not in entry)
+    return any(isinstance(one, Mapping) and "from" in one for one in ends)
+
+
+def _late_crash(name: str, fault: f.Fault) -> Iterator[str]:
+    if not isinstance(fault, f.Crash) or fault.escape is None or fault.after is None:
+        return
+    if TRIGGER not in fault.targets and not fault.after.delay_us:
+        yield (
+            f"{name} let the step that triggered it finish, and `escape` applied to a later step; "
+            "to interrupt the triggering step, write `crash: trigger`"
+        )
+
+
+def _role_of_several(name: str, entry: FaultEntry) -> Iterator[str]:
+    fault = entry.first.fault
+    if isinstance(fault, f.Recover | f.Resume):  # they are meant to undo all that a role did
+        return
+    targets = _targets_of(fault)
+    roles = [one.name for one in targets if one.kind == "role"]
+    roles = [role for role in roles if role not in _ROLES_OF_ONE_NODE]
+    # The size of a rack or of `all` is not known here, so neither is the share of the role.
+    if not roles or any(one.kind in ("all", "rack", "zone", "region") for one in targets):
+        return
+    selected = max(len(usage.targets) for usage in entry.repetitions)
+    if selected <= sum(one.count for one in targets):
+        return
+    role = roles[0]
+    if len(entry.repetitions) > 1:
+        advice = f"name a node, since `{{role: {role}, random: 1}}` draws again each time"
+    else:
+        advice = f"write `{{role: {role}, random: 1}}`"
+    yield f"in {name}, `{role}` means every {role}, and matched several nodes; for one, {advice}"
+
+
+def _targets_of(fault: f.Fault) -> list[f.Target]:
+    """Return the targets whose nodes a fault's usage records."""
+    if isinstance(fault, f.Partition):
+        return [target for group in fault.groups for target in group]
+    if isinstance(fault, f.Link | f.Hold | f.OneMessage | f.Reset):
+        ends = (end for end in (fault.src, fault.dst) if end != (ALL,))
+        is_recorded = ("role", "random")
+        return [one for end in ends if any(t.kind in is_recorded for t in end) for one in end]
+    return list(getattr(fault, "targets", ()))

@@ -1,0 +1,82 @@
+"""A valid fault that is easy to misread gets a note, and its unambiguous form gets none."""
+
+import pytest
+
+import splitbrain as sb
+
+pytestmark = pytest.mark.moderate
+
+TRANSACTION = {"at": "1s", "node": "n1", "invoke": "Transact"}
+TRANSACTION["with"] = {"write": {"n2/x": 1, "n3/x": 1, "n4/x": 1}}
+
+
+def commit_run(fault):
+    scenario = {"protocol": "2pc", "nodes": 4, "duration": "4s", "workload": [TRANSACTION]}
+    return sb.run({**scenario, "faults": [fault], "checks": ["atomic-commit"]})
+
+
+def raft_run(*faults):
+    scenario = {"protocol": "raft", "nodes": 5, "duration": "2s", "checks": ["replicated-log"]}
+    return sb.run({**scenario, "faults": list(faults)})
+
+
+def notes_on_faults(run):
+    return [note for note in run.notes if "faults." in note]
+
+
+@pytest.mark.parametrize("target", ["n1", "coordinator"])
+def test_escape_on_another_target_than_the_trigger_gets_a_note(target):
+    fault = {"at": "0s", "after": {"sends": "Prepare"}, "crash": target, "escape": 1, "for": "1s"}
+    (note,) = notes_on_faults(commit_run(fault))
+    assert "`crash: trigger`" in note
+
+
+def test_escape_on_the_trigger_gets_no_note():
+    fault = {"at": "0s", "after": {"sends": "Decide"}, "crash": "trigger", "escape": 1, "for": "1s"}
+    assert notes_on_faults(commit_run(fault)) == []
+
+
+@pytest.mark.parametrize(
+    ("options", "is_said"), [({}, True), ({"both": True}, False), ({"both": False}, False)]
+)
+def test_link_fault_says_that_it_acts_both_ways_unless_both_is_written(options, is_said):
+    ends = {"from": ["n1", "n2", "n3"], "to": ["n4", "n5"]}
+    run = raft_run({"at": "0s", "link": ends, "delay": "5ms", **options})
+    assert ("in both directions" in str(run.timeline)) == is_said
+    assert any("`both: false`" in note for note in run.notes) == is_said
+
+
+@pytest.mark.parametrize(
+    "fault",
+    [
+        {"crash": "follower"},
+        {"partition": {"isolate": "follower"}},
+        {"partition": [["leader"], ["follower"]]},
+        {"link": "follower", "loss": "50%"},
+    ],
+)
+def test_role_that_matched_several_nodes_gets_the_form_for_one(fault):
+    run = raft_run({"at": "500ms", "for": "100ms", "pause": "n1"}, {"at": "1s", **fault})
+    (note,) = notes_on_faults(run)
+    assert "faults.1" in note and "write `{role: follower, random: 1}`" in note
+
+
+@pytest.mark.parametrize(
+    "fault",
+    [
+        {"crash": "leader"},
+        {"crash": {"role": "follower", "random": 2}},
+        {"partition": {"minority": "leader"}},
+        {"link": {"from": "leader", "to": "all"}, "loss": "50%", "both": False},
+    ],
+)
+def test_role_that_matched_as_many_nodes_as_it_says_gets_no_note(fault):
+    assert notes_on_faults(raft_run({"at": "1s", **fault})) == []
+
+
+def test_repeating_fault_of_a_role_is_folded_with_its_target_and_advised_to_name_a_node():
+    rhythm = {"at": "400ms", "for": "350ms", "every": "400ms", "times": 4}
+    run = raft_run({**rhythm, "partition": {"isolate": "follower"}})
+    assert "partitions of every follower" in str(run.timeline)
+    (note,) = notes_on_faults(run)
+    assert "name a node" in note
