@@ -9,12 +9,14 @@ from __future__ import annotations
 import re
 import sys
 from importlib.util import find_spec
+from pathlib import Path
 from types import TracebackType
 
 from splitbrain._runtime import shell
 
 # A project that uses gRPC itself usually has only some of these.
 GRPC_MODULES = ("grpc", "grpc_health", "grpc_reflection", "google_crc32c", "cryptography")
+_PIPX_MARKER = "pipx_metadata.json"
 
 
 class MissingExtra(ImportError):
@@ -29,6 +31,9 @@ def how_to_install(extra: str) -> str:
     """Say how to add an extra to the running environment."""
     from importlib import metadata  # slow to import
 
+    if launcher := _temporary_launcher():
+        command = f"{launcher} 'PATH[{extra}]' splitbrain ..."
+        return f"add the extra '{extra}' to the clone or wheel that you run: {command}"
     try:
         declared = metadata.requires("splitbrain") or []
     except metadata.PackageNotFoundError:  # a copy of the source on the path
@@ -38,8 +43,24 @@ def how_to_install(extra: str) -> str:
     return f"install the extra '{extra}': {install_command(*requirements or [f'./clone[{extra}]'])}"
 
 
+def _temporary_launcher() -> str:
+    """Return the start of the command that made this environment, if it lies in a tool's cache.
+
+    A package that is installed there is lost when the tool rebuilds the environment.
+    """
+    prefix = Path(sys.prefix)
+    if (prefix / _PIPX_MARKER).exists():
+        is_installed = prefix.parent.name == "venvs"
+        return "" if is_installed else "pipx run --spec"
+    is_in_uv_cache = prefix.parent.name.startswith("archive-v")
+    return "uvx --from" if is_in_uv_cache and (prefix.parents[1] / "CACHEDIR.TAG").exists() else ""
+
+
 def install_command(*requirements: str) -> str:
     """Return a command that installs packages into the running environment."""
+    prefix = Path(sys.prefix)
+    if (prefix / _PIPX_MARKER).exists() and prefix.parent.name == "venvs":
+        return shell.join(["pipx", "inject", prefix.name, *requirements])
     if find_spec("pip") is None:  # uv creates environments without it, also for its tools
         return shell.join(["uv", "pip", "install", "--python", sys.executable, *requirements])
     return shell.join([sys.executable, "-m", "pip", "install", *requirements])
