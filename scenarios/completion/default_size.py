@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Mapping
-from typing import Any
+from typing import Any, NamedTuple
 
 from splitbrain.scenarios.auto.needs import Needs
 from splitbrain.scenarios.checks.deadline_advice import last_call_us, round_up
@@ -18,23 +18,35 @@ _FREE_TEXT = ("name", "title", "text", "protocol", "checks", "sometimes", "rumor
 _BOUNDS_UNDER_NEMESIS = 4  # the default period for a nemesis's faults, in time bounds
 
 
+class NamedNode(NamedTuple):
+    """A name such as ``n7`` in a scenario's data, and the path of the value that has it."""
+
+    number: int
+    path: tuple[str | int, ...]
+
+
 def default_nodes(raw: Mapping[str, Any]) -> int:
     """Return five, or more if the scenario's data names a later node than n5."""
-    numbers = (int(number) for text in _texts(raw) for number in _NUMBERED_NODE.findall(text))
-    return max([_NODES, *numbers])
+    last = last_named_node(raw)
+    return _NODES if last is None else max(_NODES, last.number)
 
 
-def _texts(value: object) -> Iterator[str]:
+def last_named_node(raw: Mapping[str, Any]) -> NamedNode | None:
+    """Return the first mention of the highest numbered node, or None if no node is named."""
+    return max(_named_nodes(raw, ()), key=lambda node: node.number, default=None)
+
+
+def _named_nodes(value: object, path: tuple[str | int, ...]) -> Iterator[NamedNode]:
     if isinstance(value, Mapping):
         for key, item in value.items():
             if key not in _FREE_TEXT:
-                yield key
-                yield from _texts(item)
+                yield from _named_nodes(key, (*path, key))
+                yield from _named_nodes(item, (*path, key))
     elif isinstance(value, list):
-        for item in value:
-            yield from _texts(item)
+        for index, item in enumerate(value):
+            yield from _named_nodes(item, (*path, index))
     elif isinstance(value, str):
-        yield value
+        yield from (NamedNode(int(number), path) for number in _NUMBERED_NODE.findall(value))
 
 
 def default_duration_us(

@@ -19,6 +19,7 @@ from splitbrain.scenarios.completion.conditions import Conditions, conditions_of
 from splitbrain.scenarios.completion.default_size import (
     default_duration_us,
     default_nodes,
+    last_named_node,
 )
 from splitbrain.scenarios.completion.guarantees import activity_for, guarantees_of
 from splitbrain.scenarios.completion.unbounded_checks import lacks_bound, split_entry, with_bound
@@ -26,6 +27,7 @@ from splitbrain.scenarios.model import AUTO, Completion, Scenario, has_auto
 from splitbrain.scenarios.process.profiles import Profile, profile_of
 from splitbrain.scenarios.process.registry import resolve
 from splitbrain.scenarios.reading.drawn_configurations import read_with_draw
+from splitbrain.scenarios.reading.scalar_fields import MAX_NODES
 from splitbrain.scenarios.reading.scenario import read_scenario
 from splitbrain.sim.units import format_duration, parse_duration
 from splitbrain.sim.validation import FieldError, FieldErrors
@@ -47,7 +49,8 @@ def read_short(written: Raw, source: Path | None) -> Scenario:
     if not isinstance(written.get("protocol"), str):
         return read_with_draw(written, source)
     data = {key: value for key, value in written.items() if value is not None}
-    data.setdefault("nodes", default_nodes(data))
+    if "nodes" not in data:
+        data["nodes"] = default_nodes(data)
     try:
         profile = profile_of(resolve(written["protocol"]).cls)
     except FieldError:
@@ -56,6 +59,8 @@ def read_short(written: Raw, source: Path | None) -> Scenario:
         raise
     if profile is None:
         return read_with_draw(written, source)
+    if written.get("nodes") is None:
+        _check_implied_size(written)
     try:
         return _complete(written, data, profile, source)
     except FieldError as error:
@@ -101,6 +106,15 @@ def _complete(written: Raw, data: Raw, profile: Profile, source: Path | None) ->
         derived_bounds=tuple(scenario.checks[index] for index in derived),
     )
     return replace(scenario, raw=raw, completion=completion)
+
+
+def _check_implied_size(written: Raw) -> None:
+    """Point an error about the cluster's size at the name that implies it."""
+    last = last_named_node(written)
+    if last is not None and last.number > MAX_NODES:
+        allowed = f"a node up to n{MAX_NODES}"
+        hint = "without `nodes`, the cluster has all nodes from n1 to the last one that is named"
+        raise FieldErrors([FieldError(f"n{last.number}", allowed, path=last.path, hint=hint)])
 
 
 def _report_order(key: str) -> int:

@@ -1,4 +1,4 @@
-"""A line on stderr that says what a slow run of programs is doing, paced by wall time.
+"""A line on stderr that says what a slow run is doing, paced by wall time.
 
 The watchdog thread prints it, so it appears even while one step keeps simulated time from moving.
 That thread is stopped before each fork. It reads only the simulator's state, never a program's. It

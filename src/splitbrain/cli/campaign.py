@@ -20,7 +20,7 @@ from splitbrain.cli.common import (
     with_examples,
 )
 from splitbrain.cli.error_handling import INTERRUPTED, worst_exit_code
-from splitbrain.cli.name_notices import fixed_faults_notice
+from splitbrain.cli.name_notices import fixed_faults_notice, note_implied_size
 from splitbrain.cli.options import out_option, time_option
 from splitbrain.cli.seed_options import given_seed_option, seeds_option
 from splitbrain.cli.seed_runner import pool_of, run_seeds, seed_time_option, workers_option
@@ -69,7 +69,8 @@ _TRACED_SEEDS = 20  # a run of real servers takes seconds
     help="Use the Dask cluster at this address; 'dask' alone starts a local one. To start a "
     "cluster, run `dask scheduler` on one machine, and `dask worker HOST:8786 --nworkers -1 "
     "--nthreads 1` on each. Workers may join or leave at any time. They are sent the scenario and "
-    "your modules, but need the same version of splitbrain and your other dependencies.",
+    "your modules, but need the same version of splitbrain and your other dependencies. Whoever "
+    "reaches the scheduler's port can run code on its workers, so use a trusted network.",
 )
 @click.option(
     "--chunk",
@@ -158,6 +159,8 @@ def command(
             note(f"Running {_TRACED_SEEDS} seeds; for more, pass --num-seeds N or --time 10m")
     if not (quiet or as_json) and (notice := fixed_faults_notice(scenario, campaign.scenario)):
         note(notice)
+    if not (quiet or as_json):
+        note_implied_size(campaign.scenario)
     pool, quiet = pool_of(on, workers), quiet or as_json
     try:
         path = ctx.with_resource(claim_folder(campaign, out, resume=resume or new is not None))

@@ -89,7 +89,7 @@ def override_options(function: F) -> F:
 
 
 def quiet_option(function: F) -> F:
-    """Add ``--quiet``. Without it or ``--json``, a slow run of programs says what it is doing."""
+    """Add ``--quiet``. Without it or ``--json``, a slow run says what it is doing."""
 
     @wraps(function)
     def announced(*args: Any, **given: Any) -> Any:

@@ -1,4 +1,4 @@
-"""Says what a core protocol's name stands for, before a command spends time on another meaning."""
+"""Says what a name stands for, before a command spends time on another meaning."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from splitbrain.report.sanitize import echo
 if TYPE_CHECKING:
     from splitbrain.scenarios.model import Scenario
 
+_LARGE_CLUSTER = 50  # nodes; a name such as n50 may well be a slip
 _TAKE_PROTOCOLS = ("explore", "serve")
 """The commands in which a protocol's name does not stand for its demo."""
 
@@ -46,3 +47,14 @@ def fixed_faults_notice(name: str, scenario: Scenario) -> str | None:
         f"{name} has a fixed list of faults, which every seed repeats. "
         f"To generate faults, fuzz the scenario {core.fuzz} instead."
     )
+
+
+def note_implied_size(scenario: Scenario) -> None:
+    """Announce a large cluster that the file implies only by the name of a node."""
+    is_implied = scenario.completion is not None and "nodes" in scenario.completion.assumed
+    if is_implied and len(scenario.nodes) >= _LARGE_CLUSTER:
+        echo(
+            f"{scenario.name} has {len(scenario.nodes):,} nodes, because it names "
+            f"{scenario.nodes[-1]} and does not set `nodes`",
+            err=True,
+        )

@@ -1,4 +1,4 @@
-"""Progress on stderr: a bar on a terminal, otherwise one line per quarter of the run."""
+"""Progress on stderr: a bar on a terminal, otherwise a line per quarter of the run or 5 s."""
 
 from __future__ import annotations
 
@@ -34,7 +34,8 @@ def progress(label: str, *, quiet: bool, what: str = "simulated") -> Iterator[Re
         with _bar(label) as report:
             yield report
     else:
-        yield _lines(label, what=what)
+        with _lines_even_if_slow(label, what) as report:
+            yield report
 
 
 @contextmanager
@@ -70,6 +71,29 @@ def _bar(label: str) -> Iterator[Report]:
             shown.update(task, completed=now, total=end)
 
         yield report
+
+
+@contextmanager
+def _lines_even_if_slow(label: str, what: str) -> Iterator[Report]:
+    """Yield `_lines`, and let the watchdog thread print a line if a quarter takes long.
+
+    The callback could not do that: in a large cluster, its first call may come after minutes.
+    """
+    print_quarters, began_s, percent = _lines(label, what=what), time.monotonic(), 0
+
+    def report(now: int, end: int) -> None:
+        nonlocal percent
+        percent = 100 * now // end
+        print_quarters(now, end)
+
+    def describe(is_stepping: bool) -> str:
+        return printable(f"{label}: {percent}% after {time.monotonic() - began_s:.0f} s")
+
+    slow_run_notice.runs.append(describe)
+    try:
+        yield report
+    finally:
+        slow_run_notice.runs.remove(describe)
 
 
 def _lines(

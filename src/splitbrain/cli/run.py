@@ -35,6 +35,7 @@ from splitbrain.cli.error_handling import (
     worst_exit_code,
 )
 from splitbrain.cli.large_trace import LargeTraceNotice
+from splitbrain.cli.name_notices import note_implied_size
 from splitbrain.cli.options import out_option, time_option
 from splitbrain.cli.progress import progress
 from splitbrain.cli.seed_options import given_seed_option, seed_option, seeds_option
@@ -204,6 +205,8 @@ def _load(settings: Settings) -> Scenario:
 
     scenario = load_scenario(settings.name, settings.changes)
     validate_coverage_conditions(scenario)
+    if not settings.silent:
+        note_implied_size(scenario)
     return scenario
 
 
