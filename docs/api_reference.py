@@ -91,6 +91,8 @@ INTERNAL_MEMBERS = {
     "TraceError": ("with_location",),
 }
 """Members that only splitbrain itself uses, by class."""
+INTERNAL_ATTRIBUTE = re.compile(r"\n {4}(\w+): Internal\b.*(?:\n {8}.*)*")
+"""An entry under ``Attributes:`` that is marked as internal, with its continuation lines."""
 LIST_HEADINGS = ("Args:", "Attributes:", "Raises:")
 INTRODUCTION = """\
 # Python API
@@ -248,8 +250,9 @@ def one_line_signature(name: str, node: Function) -> str:
 def class_entry(name: str, definition: Definition, *, brief: bool) -> Iterator[str]:
     """Yield a class's fields, docstring, properties and documented methods."""
     fields, properties, methods = [], [], []
+    internal = {*INTERNAL_MEMBERS.get(name, ()), *INTERNAL_ATTRIBUTE.findall(definition.docstring)}
     for member, (_, node, docstring) in members(definition).items():
-        if member in INTERNAL_MEMBERS.get(name, ()):
+        if member in internal or docstring.startswith("Internal"):
             continue
         if member == "__init__" and isinstance(node, ast.FunctionDef):
             if name in ("Map", "Log"):  # the other plain classes are not constructed by users
@@ -270,7 +273,7 @@ def class_entry(name: str, definition: Definition, *, brief: bool) -> Iterator[s
             methods.append(markdown(docstring))
     if fields:
         yield code("\n".join([f"class {name}:", *fields]))
-    yield (summary if brief else markdown)(definition.docstring)
+    yield (summary if brief else markdown)(INTERNAL_ATTRIBUTE.sub("", definition.docstring))
     if properties:
         yield "" if brief else "**Properties:**"
         yield "\n".join(

@@ -141,8 +141,8 @@ class Scenario:
         simpy: The SimPy processes that run beside the nodes, as ``module:function``.
         release: The release whose defaults and random draws apply. It is an earlier one only for
             a scenario that such a release stored with a run or a campaign.
-        completion: What was assumed, if the file left out ``nodes``, ``duration`` or a check's
-            bound, or has ``checks: auto``. Otherwise it is None.
+        completion: Internal. What was assumed, if the file left out ``nodes``, ``duration`` or a
+            check's bound, or has ``checks: auto``. Otherwise it is None.
         takes_measures: Internal. Whether a run computes its ``measures`` as soon as it ends, before
             the check ``recovers`` can extend it in place. A sweep sets it.
     """
