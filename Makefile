@@ -34,6 +34,12 @@ PARALLEL := -n auto --dist worksteal --ignore=tests/lint $(EXTERNAL:%=--ignore=%
 # thousands of runs, so they get a pytest session that has not imported all the other tests.
 PROGRAMS := tests/sim/programs
 APART := -n 2 --dist loadfile $(EXTERNAL)
+# Ends a recipe of two pytest runs, so that the second one's green summary is not the last word.
+SUM_UP = case "$$failed,$$?" in \
+  0,0) echo "make $@: both pytest runs passed" ;; \
+  *,0) echo "make $@: FAILED in the first of its two pytest runs"; exit 1 ;; \
+  0,*) echo "make $@: FAILED in the second of its two pytest runs"; exit 1 ;; \
+  *) echo "make $@: FAILED in both pytest runs"; exit 1 ;; esac
 
 .DEFAULT_GOAL := help
 .PHONY: help demo test test-all test-rest test-slow test-slow-main test-slow-programs test-slow-external test-long test-fresh servers durations update-tiers test-release test-lowest test-newest test-windows lint lint-js types bench bench-compare bench-peers bench-smoke docs pictures chapters notebooks wheel clean
@@ -53,14 +59,14 @@ ifdef AREA
 	$(TESTS) --tier quick --tier moderate -n 2 --dist loadfile tests/$(AREA)
 else
 	$(TESTS) --tier quick --record quick $(PARALLEL); failed=$$?; \
-	$(TESTS) --tier quick --record quick-external $(APART) && exit $$failed
+	$(TESTS) --tier quick --record quick-external $(APART); $(SUM_UP)
 endif
 
 test-all: test test-rest ## test every area; takes a few minutes
 
 test-rest: .venv/.ready
 	$(TESTS) --tier moderate --record moderate $(PARALLEL); failed=$$?; \
-	$(TESTS) --tier moderate --record moderate-external $(APART) && exit $$failed
+	$(TESTS) --tier moderate --record moderate-external $(APART); $(SUM_UP)
 
 test-slow: .venv/.examples ## run the slow tests
 	@$(MAKE) --no-print-directory --keep-going --jobs 1 test-slow-main test-slow-programs test-slow-external
