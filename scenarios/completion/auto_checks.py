@@ -114,32 +114,30 @@ def _complete_listed(
 ) -> list[Entry]:
     """Give a listed check the options that ``auto`` has for it, and any bound that it requires."""
     name, options = split_entry(item)
+    known = [guarantee for guarantee in guarantees if _is_about(item, guarantee)]
     inherited = [guarantee for guarantee in chosen if _is_about(item, guarantee)]
     if lacks_bound(item):
-        known = [guarantee for guarantee in guarantees if _is_about(item, guarantee)]
         if reason := next((guarantee.unless for guarantee in known if guarantee.unless), ""):
             allowed = f'a duration, such as {name}: {{bound: "10s"}}'
             hint = f"add this key; it cannot be derived: {reason}"
             path = (name, "bound") if isinstance(item, Mapping) else ("bound",)
             raise FieldError(None, allowed, path=path, hint=hint)
         if not inherited:
-            bound = format_duration(max(guarantee.bound_us for guarantee in known))
-            return [Entry({name: {**options, "bound": bound}}, True)]
+            slowest = max(known, key=lambda guarantee: guarantee.bound_us)
+            bound = format_duration(slowest.bound_us)
+            return [Entry({name: {**slowest.options, **options, "bound": bound}}, True)]
         # Each detector keeps a bound of its own, or a quick one would get that of the slowest.
         inherited = known
-    elif not inherited or any(guarantee.detector for guarantee in inherited):
-        return [Entry(item, False)]  # with its bound, a detector's check has nothing to inherit
-    return [
-        Entry(
-            _item(name, {**guarantee.written_options, **options, **_detector_option(guarantee)}),
-            has_derived_bound=bool(guarantee.bound_us) and "bound" not in options,
-        )
-        for guarantee in inherited
-    ]
-
-
-def _detector_option(guarantee: Guarantee) -> dict[str, str]:
-    return {"detector": guarantee.detector} if guarantee.detector else {}
+    if not inherited:
+        return [Entry(item, False)]
+    # The entry also covers the detectors that `auto` leaves out, which have nothing to inherit.
+    defaults: dict[str, Mapping[str, Any]] = {guarantee.detector: {} for guarantee in known}
+    defaults |= {guarantee.detector: guarantee.written_options for guarantee in inherited}
+    entries = []
+    for detector, derived in defaults.items():
+        merged = {**derived, **options, **({"detector": detector} if detector else {})}
+        entries.append(Entry(_item(name, merged), "bound" in derived and "bound" not in options))
+    return entries
 
 
 def _is_about(item: Any, guarantee: Guarantee) -> bool:

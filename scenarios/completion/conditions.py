@@ -1,13 +1,14 @@
 """Summarizes a scenario's links and faults before it runs, for the derivation of time bounds.
 
 Every figure errs on the side of a slower system. A setting whose effect on time is not modelled
-here gives a reason instead, because a bound that is too short would convict a correct protocol.
+here gives a reason instead, because a bound that is too short would convict a correct protocol. So
+a new key of a scenario or of a link has no bound until it is listed as modelled.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, fields
 from math import exp
 
 from splitbrain.protocols.spec import spec_of
@@ -18,12 +19,28 @@ from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec, find_kinds_by_name
 from splitbrain.sim.links import latency
 from splitbrain.sim.links.links import LinkSpec
+from splitbrain.sim.topology.topology import GraphTopology
 from splitbrain.sim.units import format_duration
 
 RISK = 1e-6
 """Where a bound depends on chance, the probability with which a correct protocol may miss it."""
 
-_UNMODELLED_KEYS = ("service", "inbox", "disk", "node_parameters", "simpy", "draw")
+MODELLED_KEYS = (
+    # These cannot delay anything.
+    *("name", "title", "text", "checks", "metrics", "seeds", "unavailable_after", "sometimes"),
+    *("random_ties", "drawn", "release", "mistake"),
+    # This module or a protocol's guarantees examine these, directly or through the nemesis.
+    *("protocol", "parameters", "nodes", "duration", "topology", "link", "loss_until", "clocks"),
+    *("workload", "traffic", "faults", "nemesis", "assumptions", "time_scale"),
+)
+"""The keys of a scenario for which the bounds allow."""
+MODELLED_LINK_FIELDS = (
+    *("latency", "loss", "reorder", "reorder_extra", "corrupt", "corrupt_mode"),
+    # No message comes later than the slowest one because of these. A queue needs a bandwidth.
+    *("duplicate", "fifo", "queue_bytes"),
+)
+"""The fields of a `LinkSpec` for which the bounds allow."""
+
 _LOSSY_DISKS = ("wipe", "lose-unsynced", "torn")
 _BYZANTINE_KINDS = (
     *("twin", "link:corrupt-deliver", "disk:corrupt"),
@@ -60,7 +77,9 @@ class Conditions:
         nemesis_us: The period in which ``nemesis: auto`` adds faults, or 0.
         byzantine: Why a node may behave worse than by crashing, which voids even safety.
         unsteady_clocks: Why the nodes' clocks may be wrong.
-        unmodelled: Why no time bound is known.
+        unmodelled: Why no time bound is known, and what would give one.
+        unmodelled_for_detector: The same for a detector, which needs links only to the nodes that
+            it monitors, and whose bounds allow for a constant offset between clocks.
         endless: Why the faults may never be over.
         untimed: Why messages may arrive after a gap or a delay of unknown length.
     """
@@ -74,6 +93,7 @@ class Conditions:
     byzantine: str
     unsteady_clocks: str
     unmodelled: str
+    unmodelled_for_detector: str
     endless: str
     untimed: str
 
@@ -94,13 +114,10 @@ def conditions_of(scenario: Scenario) -> Conditions:
     down, unnamed_down = _permanent_crashes(scenario)
     byzantine = next(_byzantine_faults(scenario, links), "")
     unsteady_clocks = next(_unsteady_clocks(scenario), "")
-    reads_clock = spec_of(scenario.kinds.classes[0]).clock
-    has_drift = any(isinstance(fault, f.ClockDrift) for fault in scenario.faults) or any(
-        ppm for _, ppm in scenario.clocks.values()
-    )
     unmodelled = byzantine or next(_unmodelled_settings(scenario, links), "")
-    if not unmodelled and unsteady_clocks and (reads_clock or has_drift):
-        unmodelled = f"no time bound is known if {unsteady_clocks}"
+    # Under `nemesis: auto`, the checks that a detector gains would change a seed's faults.
+    is_local = scenario.release.fits_activity_to_faults
+    for_detector = byzantine or next(_unmodelled_settings(scenario, links, is_local=is_local), "")
     return Conditions(
         network=_network(scenario, links),
         down=down,
@@ -111,6 +128,7 @@ def conditions_of(scenario: Scenario) -> Conditions:
         byzantine=byzantine,
         unsteady_clocks=unsteady_clocks,
         unmodelled=unmodelled,
+        unmodelled_for_detector=for_detector,
         endless=next(_endless_faults(scenario), ""),
         untimed=next(_untimed_faults(scenario), ""),
     )
@@ -167,7 +185,7 @@ def _upper_limit_us(delay: latency.Latency) -> int | None:
         case latency.Normal():
             return max(delay.mean_us, delay.min_us) + 6 * delay.sd_us
         case latency.Exponential():
-            return delay.min_us + 21 * delay.mean_us
+            return delay.min_us + 21 * delay.mean_us  # e^-21 is below one in a billion
         case latency.LogNormal() if delay.sigma <= 1:
             return delay.min_us + round(delay.median_us * exp(6 * delay.sigma))
         case latency.Pareto():
@@ -287,6 +305,7 @@ def _max_deposed_leaders(fault: f.Fault, scenario: Scenario) -> int:
     options = getattr(scenario.maker()(scenario.nodes[0]), "options", None)
     slowest_us = _network(scenario, _links(scenario)).slowest_us
     notice_us = getattr(options, "heartbeat_us", 0) + 2 * slowest_us
+    # The nemesis may cut off or pause the leader just before a listed fault.
     count = 1 if scenario.nemesis == AUTO else 0
     for other in scenario.faults:
         can_depose = other.affects in ("network", "speed", "disk") or other.stops == "pause"
@@ -370,8 +389,9 @@ def _byzantine_faults(scenario: Scenario, links: Iterable[LinkSpec | None]) -> I
                     yield f"the nemesis draws {kind.name}, which the protocol does not tolerate"
 
 
-def _unsteady_clocks(scenario: Scenario) -> Iterator[str]:
-    if scenario.clocks or any(fault.affects == "clock" for fault in scenario.faults):
+def _unsteady_clocks(scenario: Scenario, *, allows_offsets: bool = False) -> Iterator[str]:
+    is_set = any(ppm or not allows_offsets for _, ppm in scenario.clocks.values())
+    if is_set or any(fault.affects == "clock" for fault in scenario.faults):
         yield "the nodes' clocks disagree"
     nemesis, may_skew = scenario.nemesis, False
     if isinstance(nemesis, NemesisSpec):
@@ -385,23 +405,54 @@ def _unsteady_clocks(scenario: Scenario) -> Iterator[str]:
         yield "the nemesis changes the nodes' clocks"
 
 
-def _unmodelled_settings(scenario: Scenario, links: Iterable[LinkSpec | None]) -> Iterator[str]:
-    for key in _UNMODELLED_KEYS:
-        if scenario.raw.get(key):
-            yield f"no time bound is known with `{key}`"
+def no_bound(circumstance: str, remedy: str) -> str:
+    """Say in which circumstance no time bound is known, and what would give one."""
+    return f"no time bound is known {circumstance}; one can be derived {remedy}"
+
+
+def _unmodelled_settings(
+    scenario: Scenario, links: Iterable[LinkSpec | None], *, is_local: bool = False
+) -> Iterator[str]:
+    """Yield why no bound is known. ``is_local`` selects `Conditions.unmodelled_for_detector`."""
+    for key, value in scenario.raw.items():
+        if value and key not in MODELLED_KEYS:
+            yield no_bound(f"with `{key}`", "without that key")
     if isinstance(scenario.nemesis, NemesisSpec):
-        yield "no time bound is known under a nemesis other than `nemesis: auto`"
+        yield no_bound("under this nemesis", "under `nemesis: auto`")
     elif scenario.nemesis == AUTO and fault_model(scenario).nodes_that("stop"):
-        yield "no time bound is known if the nemesis leaves nodes down"
+        yield no_bound("if the nemesis leaves nodes down", "if the nodes may recover")
+    topology = scenario.topology
+    if is_local and isinstance(topology, GraphTopology) and topology.mode == "links":
+        links = topology.configured_links()
     for link in links:
-        if link is None:
-            yield "no time bound is known for this `topology`"
-        elif link.burst or link.bandwidth_bps or link.recording:
-            yield "no time bound is known for a link with `burst`, `bandwidth` or `recording`"
-        elif None in map(_upper_limit_us, (link.latency, link.reorder_extra or link.latency)):
-            yield "the latency has no upper limit"
+        yield from _unmodelled_link_settings(link, scenario)
     for fault in scenario.faults:
-        is_lasting = fault.affects in ("disk", "speed") and planned_end_us(fault, scenario) is None
+        if fault.affects in ("disk", "speed") and planned_end_us(fault, scenario) is None:
+            yield no_bound(f"after {name_fault(fault)}", "if you give it a length with `for`")
         is_reconfiguration = isinstance(fault, f.Restart) and fault.parameters is not None
-        if is_lasting or is_reconfiguration or fault.acts_at_restart:
-            yield f"no time bound is known after {name_fault(fault)}"
+        if is_reconfiguration or fault.acts_at_restart:
+            yield no_bound(f"after {name_fault(fault)}", "without that fault")
+    # A drift changes how long a timer takes, even for a process that never reads its clock.
+    has_drift = any(isinstance(fault, f.ClockDrift) for fault in scenario.faults) or any(
+        ppm for _, ppm in scenario.clocks.values()
+    )
+    if has_drift or spec_of(scenario.kinds.classes[0]).clock:
+        remedy = "with only a constant `offset` in `clocks`" if is_local else "with correct clocks"
+        for why in _unsteady_clocks(scenario, allows_offsets=is_local):
+            yield no_bound(f"if {why}", remedy)
+
+
+def _unmodelled_link_settings(link: LinkSpec | None, scenario: Scenario) -> Iterator[str]:
+    if link is None:
+        remedy = "if every node has a direct link to every other"
+        if len(scenario.nodes) > _MAX_NODES_WITH_OWN_LINKS:
+            remedy += f", for up to {_MAX_NODES_WITH_OWN_LINKS} nodes"
+        yield no_bound("for this `topology`", remedy)
+        return
+    for field in fields(link):
+        if getattr(link, field.name) and field.name not in MODELLED_LINK_FIELDS:
+            key = field.name.removesuffix("_bps")
+            yield no_bound(f"for a link with `{key}`", "without that key")
+    if None in map(_upper_limit_us, (link.latency, link.reorder_extra or link.latency)):
+        remedy = "for a range such as 1ms..50ms, or for `pareto` with a `cap`"
+        yield no_bound("for a latency without an upper limit", remedy)

@@ -13,11 +13,18 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import lru_cache
+from itertools import product
 from math import ceil, log
 from typing import NamedTuple
 
 from splitbrain.protocols.detectors.estimator import Estimator
-from splitbrain.scenarios.completion.conditions import RISK, Conditions, Network, planned_end_us
+from splitbrain.scenarios.completion.conditions import (
+    RISK,
+    Conditions,
+    Network,
+    no_bound,
+    planned_end_us,
+)
 from splitbrain.scenarios.model import Scenario
 from splitbrain.sim.faults import faults as f
 
@@ -38,6 +45,7 @@ class Arrivals:
         disturbed: The length of all disturbances together.
         is_queued: Whether a fault can hold heartbeats back, and then deliver them at once.
         stale_us: How long after its crash a peer's last heartbeat can be held back.
+        skew_us: The largest constant difference between two clocks, or between one and real time.
     """
 
     interval_us: int
@@ -47,6 +55,7 @@ class Arrivals:
     disturbed: int
     is_queued: bool
     stale_us: int
+    skew_us: int = 0
 
 
 class Timeouts(NamedTuple):
@@ -98,6 +107,8 @@ def arrivals_of(
         gap_us += interval_us * ceil(log(RISK) / log(min(network.loss, 0.99)))
     first_us = min((fault.at_us for fault in scenario.faults), default=0)
     calm = int((first_us - network.slowest_us) // interval_us * (1 - network.loss)) - 1
+    offsets_us = [0, *(offset_us for offset_us, _ in scenario.clocks.values())]
+    has_skew = scenario.release.fits_activity_to_faults and not conditions.unmodelled_for_detector
     return Arrivals(
         interval_us=interval_us,
         network=network,
@@ -106,6 +117,7 @@ def arrivals_of(
         disturbed=ceil(disturbed_us / interval_us),
         is_queued=is_queued,
         stale_us=stale_us,
+        skew_us=max(offsets_us) - min(offsets_us) if has_skew else 0,
     )
 
 
@@ -118,7 +130,13 @@ def timeouts_of(fresh: Estimator, arrivals: Arrivals) -> Timeouts:
     except Exception as error:  # in a user's estimator; a run that meets it shows the user's line
         return Timeouts(guess_us, None, f"the estimator raised {error!r} on trial heartbeats")
     if timeouts.longest_us > _MAX_TIMEOUT * arrivals.interval_us:
-        return Timeouts(guess_us, None, f"the timeout can exceed {_MAX_TIMEOUT:,} intervals")
+        return Timeouts(
+            guess_us,
+            None,
+            no_bound(
+                f"if the timeout can exceed {_MAX_TIMEOUT:,} intervals", "for a shorter timeout"
+            ),
+        )
     return timeouts
 
 
@@ -128,7 +146,10 @@ def _measure_timeouts(fresh: Estimator, arrivals: Arrivals) -> Timeouts:
     needed_us = interval_us + 2 * network.jitter_us
     longest_us = 0
     mistaken = 0  # in intervals
-    for disturbance in _disturbances(arrivals):
+    # An estimator that expects heartbeats at fixed times, as NFD-S does, sees them shifted.
+    shifts_us = dict.fromkeys((0, arrivals.skew_us, -arrivals.skew_us))
+    for shift_us, on_time in product(shifts_us, _disturbances(arrivals)):
+        disturbance = [beat._replace(at_us=beat.at_us + shift_us) for beat in on_time]
         estimator = fresh
         following = _regular(_FOLLOWING, interval_us, after=disturbance[-1])
         for count, heartbeat in enumerate((*disturbance, *following), start=1 - len(disturbance)):

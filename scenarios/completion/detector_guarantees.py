@@ -4,18 +4,32 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import replace
+from functools import partial
+from math import ceil, log
 from typing import Any
 
 from splitbrain.protocols.derived_defaults import is_default
-from splitbrain.scenarios.completion.conditions import Conditions, Network
-from splitbrain.scenarios.completion.detector_bounds import arrivals_of, timeouts_of
+from splitbrain.scenarios.auto.fault_model import fault_model
+from splitbrain.scenarios.checks.deadline_advice import round_up
+from splitbrain.scenarios.completion.conditions import (
+    RISK,
+    Conditions,
+    Network,
+    no_bound,
+    planned_end_us,
+)
+from splitbrain.scenarios.completion.detector_bounds import Arrivals, arrivals_of, timeouts_of
 from splitbrain.scenarios.completion.guarantees import (
     Guarantee,
     first_reason,
     unmodelled_parameters,
 )
 from splitbrain.scenarios.model import Scenario
-from splitbrain.sim.faults.faults import Fire
+from splitbrain.sim.faults.faults import CrashLoop, Fire, Recover, Restart
+from splitbrain.sim.topology.topology import GraphTopology
+from splitbrain.sim.units import format_duration
+
+_TOO_SHORT = "the timeout can be too short for a heartbeat that is late; give it more margin"
 
 
 def detector_guarantees(
@@ -33,47 +47,111 @@ def detector_guarantees(
     grace_us = 0 if is_default(node.initial_grace_us) else node.initial_grace_us or 0
     # The last heartbeat before a crash, or the first after a fault, is up to this far away.
     heard_us = max(interval_us, first_beat_us) + network.slowest_us
-    unmodelled = first_reason(
-        conditions.unmodelled,
-        unmodelled_parameters(scenario, "peers", "monitors"),
-        conditions.untimed,
-    )
-    if node.initial_grace_us is None:
-        unmodelled = unmodelled or "with `initial_grace: null`, a peer may never be suspected"
-    if any(isinstance(fault, Fire) and fault.type != "Expire" for fault in scenario.faults):
-        unmodelled = unmodelled or "no time bound is known if `fire` can send a heartbeat early"
+    unmodelled = next(filter(None, _why_unmodelled(scenario, node, conditions)), "")
+    orphaned = _why_orphaned(scenario, conditions)
     has_crash = bool(conditions.max_down or conditions.nemesis_us)
+    longest_outage_us = _longest_outage_us(scenario) if scenario.release.demands_service else 0
 
     for name, fresh in node.detectors:
         longest_us, mistaken_us, unbounded = timeouts_of(fresh, arrivals)
         unknown = unmodelled or unbounded
-        # The sequences that were tried are a sample, so leave a margin.
         first_us = 0 if unbounded else node.first_heartbeat_timeout_us(name)
+        # The trial heartbeats are a sample. In particular they have no jitter, from which an
+        # estimator may learn a somewhat longer timeout, so leave a margin.
         timeout_us = max(longest_us, first_us, grace_us) * 11 // 10
         detection_us = timeout_us + heard_us + 2 * (node.max_local_pause_us or 0)
         bound_us = max(detection_us, (mistaken_us or 0) + 2 * heard_us)
-        inaccurate = first_reason(unknown, conditions.endless, conditions.lossy)
-        if mistaken_us is None:
-            inaccurate = inaccurate or "the timeout can be too short for a heartbeat that is late"
-        detector = name if len(node.detectors) > 1 else ""
+        unsettled = first_reason(unknown, conditions.endless)
+        too_short = _TOO_SHORT if mistaken_us is None else ""
+        inaccurate = first_reason(unsettled, conditions.lossy, too_short)
+        incomplete = unknown or orphaned
+        guarantee = partial(Guarantee, detector=name if len(node.detectors) > 1 else "")
 
-        # Completeness needs no timely links, so it replaces ◇P where accuracy cannot be demanded.
-        has_only_completeness = bool(inaccurate) and not unknown
-        imperfect = inaccurate
+        # Where only one half of ◇P can be demanded, that half replaces it.
+        has_only_completeness = bool(inaccurate) and not incomplete
+        imperfect = inaccurate or incomplete
         if has_only_completeness and not has_crash:
             imperfect += " (completeness alone needs a node that crashes for good)"
-        yield Guarantee("eventually-perfect", bound_us, imperfect, detector)
-        # These two count from a crash, at which a fault may still be holding back heartbeats.
-        yield Guarantee(
+        yield guarantee("eventually-perfect", bound_us, imperfect)
+        # This check and the next count from a crash, when a fault may be holding back heartbeats.
+        yield guarantee(
             "strong-completeness",
             detection_us + arrivals.stale_us,
-            unknown,
-            detector,
+            incomplete,
             is_in_auto=has_only_completeness and has_crash,
         )
-        yield Guarantee(
-            "timely-detection", bound_us + arrivals.stale_us, inaccurate, detector, is_in_auto=False
+        # The checks above look only at the nodes that stay down.
+        timely_us = bound_us + arrivals.stale_us
+        yield guarantee(
+            "timely-detection",
+            timely_us,
+            first_reason(unsettled, too_short, orphaned),
+            is_in_auto=longest_outage_us > timely_us and not unknown,
+            options=_tolerated_mistakes(scenario, arrivals, heard_us),
         )
-        yield Guarantee(
-            "eventual-strong-accuracy", bound_us, inaccurate, detector, is_in_auto=False
+        yield guarantee(
+            "eventual-strong-accuracy",
+            bound_us,
+            inaccurate,
+            is_in_auto=bool(orphaned) and not inaccurate,
         )
+
+
+def _why_unmodelled(scenario: Scenario, node: Any, conditions: Conditions) -> Iterator[str]:
+    yield conditions.unmodelled_for_detector
+    yield unmodelled_parameters(scenario, "peers", "monitors")
+    yield conditions.untimed
+    if node.initial_grace_us is None:
+        yield "with `initial_grace: null`, a peer may never be suspected; give it a duration"
+    if any(isinstance(fault, Fire) and fault.type != "Expire" for fault in scenario.faults):
+        yield no_bound("if `fire` can send a heartbeat early", "without that fault")
+
+
+def _why_orphaned(scenario: Scenario, conditions: Conditions) -> str:
+    """Say so if a node may stay down together with all its monitors, so that none suspects it."""
+    topology, nodes = scenario.topology, scenario.nodes
+    if not isinstance(topology, GraphTopology) or topology.mode != "links":
+        return ""
+    unnamed_down = conditions.unnamed_down
+    if conditions.nemesis_us:
+        limit = fault_model(scenario).assumptions.max_failures
+        unnamed_down += max(1, (len(nodes) - 1) // 2) if limit is None else limit
+    for node in nodes:
+        # A node's monitors are those to which it can send. If all nodes are down, nothing is owed.
+        group = dict.fromkeys((node, *topology.neighbours(node)))
+        n_spared = sum(member not in conditions.down for member in group)
+        if 1 < len(group) < len(nodes) and n_spared <= unnamed_down:
+            return (
+                f"{node} may stay down with all its neighbours, and no other node monitors it; "
+                "let fewer nodes stay down, or name them"
+            )
+    return ""
+
+
+def _longest_outage_us(scenario: Scenario) -> int:
+    """Return the longest time for which a listed fault keeps a node down, if the node returns."""
+    lengths_us = [0]
+    for fault in scenario.faults:
+        if isinstance(fault, CrashLoop):
+            lengths_us.append(fault.down_us)
+        elif fault.affects != "process" or fault.stops == "pause":
+            continue
+        elif fault.after is not None and fault.after.for_us:
+            lengths_us.append(fault.after.for_us)
+        elif (end_us := planned_end_us(fault, scenario)) is not None:
+            lengths_us.append(end_us - fault.at_us)
+        else:  # an entry such as `recover: {random: 1}` may end it
+            endings = (later for later in scenario.faults if isinstance(later, Recover | Restart))
+            lengths_us += [later.at_us - fault.at_us for later in endings]
+    return max(lengths_us)
+
+
+def _tolerated_mistakes(scenario: Scenario, arrivals: Arrivals, heard_us: int) -> dict[str, str]:
+    """Return the option that tolerates false suspicions while heartbeats in a row are lost."""
+    loss = arrivals.network.loss
+    if not loss:
+        return {}
+    # Each heartbeat of the run may be the first of a series that is lost.
+    n_heartbeats = len(scenario.nodes) ** 2 * ceil(scenario.duration_us / arrivals.interval_us)
+    n_lost = ceil(log(RISK / n_heartbeats) / log(min(loss, 0.99)))
+    return {"max_mistake": format_duration(round_up(n_lost * arrivals.interval_us + heard_us, 2))}

@@ -13,7 +13,7 @@ from importlib import import_module
 from typing import Any
 
 from splitbrain.scenarios.checks.deadline_advice import round_up
-from splitbrain.scenarios.completion.conditions import Conditions
+from splitbrain.scenarios.completion.conditions import Conditions, no_bound
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.profiles import Profile
 from splitbrain.sim.units import format_duration
@@ -86,4 +86,4 @@ def first_reason(*reasons: str) -> str:
 def unmodelled_parameters(scenario: Scenario, *names: str) -> str:
     """Say that no bound is known if the scenario sets one of these parameters, or return ""."""
     given = [name for name in names if scenario.parameters.get(name) is not None]
-    return f"no time bound is known with the parameter `{given[0]}`" if given else ""
+    return no_bound(f"with the parameter `{given[0]}`", "without it") if given else ""

@@ -7,7 +7,7 @@ from math import ceil, log
 from typing import Any
 
 from splitbrain.scenarios.checks.deadline_advice import round_up
-from splitbrain.scenarios.completion.conditions import RISK, Conditions
+from splitbrain.scenarios.completion.conditions import RISK, Conditions, no_bound
 from splitbrain.scenarios.completion.guarantees import (
     MIN_FAILURE,
     Guarantee,
@@ -27,10 +27,8 @@ def raft_guarantees(scenario: Scenario, server: Any, conditions: Conditions) -> 
         stale_reads = f"leases rely on clocks, and {conditions.unsteady_clocks}"
     yield Guarantee("linearizable", unless=conditions.byzantine or stale_reads)
 
-    shortest_us, longest_us = options.election_timeout_us
+    _, longest_us = options.election_timeout_us
     slowest_us = conditions.network.slowest_us
-    # A rival can time out until the candidate's request for votes arrives, after any pre-vote.
-    rival_share = 3 * max(1, slowest_us) / max(1, longest_us - shortest_us)
     unless = first_reason(
         conditions.unmodelled,
         unmodelled_parameters(scenario, "members", "voters", "learners"),
@@ -40,21 +38,45 @@ def raft_guarantees(scenario: Scenario, server: Any, conditions: Conditions) -> 
     )
     if not unless and 2 * conditions.max_down >= n_nodes:
         unless = "a majority may be missing at the end"
-    # Ongaro's dissertation, §3.9: a broadcast must take far less than an election timeout.
-    if not unless and options.heartbeat_us + 4 * slowest_us > shortest_us:
-        unless = "the election timeout is too short for this latency"
-    if not unless and rival_share > min(0.5, 3 / n_nodes):
-        unless = "the election timeouts are too close together to avoid split votes at this latency"
+    unless = unless or _why_elections_may_fail(options, slowest_us, n_nodes)
+    rival_share = _rival_share(options, slowest_us)
     split_vote = min(0.5, max(MIN_FAILURE, (n_nodes - 1) * rival_share))
     # One round notices the old leader's silence, and one finds the next leader.
     rounds = 2 + ceil(log(RISK) / log(split_vote))
     election_us = rounds * (longest_us + 4 * slowest_us)
     yield Guarantee("eventual-leader", election_us, unless)
     if not unless and (options.batch_us or options.max_uncommitted):
-        unless = "no time bound is known if the leader batches or refuses requests"
+        unless = no_bound("with `batch` or `max_uncommitted`", "without these parameters")
     if not unless and 0 < options.session_lifetime_us < scenario.duration_us:
-        unless = "a client's session may expire"
+        unless = "a client's session may expire; `session_lifetime: 0s` keeps it"
     yield _progress(scenario, conditions, election_us, unless)
+
+
+def _rival_share(options: Any, slowest_us: int) -> float:
+    """Return the probability that one other server stands for election at the same time."""
+    shortest_us, longest_us = options.election_timeout_us
+    # A rival can time out until the candidate's request for votes arrives, after any pre-vote.
+    share: float = 3 * max(1, slowest_us) / max(1, longest_us - shortest_us)
+    return share
+
+
+def _why_elections_may_fail(options: Any, slowest_us: int, n_nodes: int) -> str:
+    """Say so if the election timeouts do not suit the latency, and suggest some that do."""
+    shortest_us, longest_us = options.election_timeout_us
+    # Ongaro's dissertation, §3.9: a broadcast must take far less than an election timeout.
+    needed_us = options.heartbeat_us + 4 * slowest_us
+    max_share = min(0.5, 3 / n_nodes)
+    if needed_us > shortest_us:
+        circumstance = "for so short an election timeout at this latency"
+        shortest_us = round_up(needed_us, digits=2)
+    elif _rival_share(options, slowest_us) > max_share:
+        circumstance = "if split votes are as likely as at this latency"
+    else:
+        return ""
+    spread_us = max(shortest_us, ceil(3 * max(1, slowest_us) / max_share))
+    longest_us = round_up(shortest_us + spread_us, digits=2)
+    timeouts = f"[{format_duration(shortest_us)}, {format_duration(longest_us)}]"
+    return no_bound(circumstance, f"with `election_timeout: {timeouts}`")
 
 
 def _progress(
@@ -70,8 +92,12 @@ def _progress(
     bound_us = election_us + search_us + round_trips_us
     if not unless and (client.attempts_max or traffic.loop != "closed"):
         unless = "a client may give up, or queue more operations than it can perform"
-    if not unless and client.timeout_us <= 6 * conditions.network.slowest_us:
-        unless = "the clients' timeout is too short for this latency"
+    # A request that a follower forwards takes three round trips. A client that times out sooner
+    # may never see an answer.
+    attempt_us = 6 * conditions.network.slowest_us
+    if not unless and client.timeout_us <= attempt_us:
+        timeout = format_duration(round_up(attempt_us, digits=2))
+        unless = no_bound("at this latency", f"with `traffic.client.timeout: {timeout}`")
     if not unless and (client.deadline_us or bound_us) < bound_us:
         deadline = format_duration(round_up(bound_us, digits=2))
         unless = (

@@ -1,11 +1,13 @@
-"""Generates short scenarios of the core protocols, with varied timing, loss and faults.
+"""Generates short scenarios of the core protocols, with varied timing, networks and faults.
 
-`python -m tests.scenarios.completion.generated FIRST LAST` runs a range of them, and prints those
-that do not hold.
+`python -m tests.scenarios.completion.generated FIRST LAST` runs the scenarios with these numbers,
+which are their seeds too. It prints those that do not hold, counts the verdicts, and exits with 1
+if a run is violated.
 """
 
 import json
 import sys
+import warnings
 from collections import Counter
 from random import Random
 
@@ -19,6 +21,11 @@ WITHOUT_BOUND = {
     "heartbeat": ["strong-completeness", "eventual-strong-accuracy", "timely-detection"],
     "phi-accrual": ["strong-completeness", "eventually-perfect", "timely-detection"],
 }
+_OFFSETS = ("-30s", "-2s", "-50ms", "300us", "50ms", "2s", "1h")
+_REPLICATION = (
+    *({}, {}, {"pipeline": False}, {"noop": False}, {"fast_backup": False}, {"batch": "20ms"}),
+    *({"max_batch": 1, "window": 2}, {"snapshot_every": 5}, {"snapshot_every": 3, "chunk": 1}),
+)
 
 
 def short_scenario(number):
@@ -35,12 +42,30 @@ def short_scenario(number):
         scenario["parameters"] = _parameters(rng, protocol)
     unit_ms = 300 if protocol in ("raft", "2pc") else 1300
     n_faults = rng.choice([0, 1, 1, 2, 2, 3, 4])
-    scenario["faults"] = [_fault(rng, protocol, n_nodes, unit_ms) for _ in range(n_faults)]
+    start = rng.choice([120, 400]) if rng.random() < 0.08 else 0  # in units
+    scenario["faults"] = [_fault(rng, protocol, n_nodes, unit_ms, start) for _ in range(n_faults)]
     if rng.random() < 0.15:
         scenario["nemesis"] = "auto"
     elif rng.random() < 0.1:
-        scenario["duration"] = f"{rng.randint(25, 45) * unit_ms}ms"
+        scenario["duration"] = f"{(start + rng.randint(45, 65)) * unit_ms}ms"
+    # Only a detector has bounds with these, so the other protocols get them less often.
+    share = 0.3 if protocol in ("heartbeat", "phi-accrual") else 0.05
+    if rng.random() < share:
+        scenario["clocks"] = {
+            f"n{rng.randint(1, n_nodes)}": {"offset": rng.choice(_OFFSETS)} for _ in range(2)
+        }
+    if rng.random() < share:
+        scenario["nodes"] = n_nodes
+        scenario["topology"] = _topology(rng, n_nodes)
     return scenario
+
+
+def _topology(rng, n_nodes):
+    nodes = [f"n{number}" for number in range(1, n_nodes + 1)]
+    one_way_ring = [[src, dst] for src, dst in zip(nodes, [*nodes[1:], nodes[0]], strict=True)]
+    directed = {"edges": one_way_ring, "directed": True}
+    routed = {"edges": one_way_ring, "mode": "hops"}
+    return rng.choice(["ring", "ring", "star", "line", directed, routed])
 
 
 def with_listed_checks(scenario):
@@ -94,6 +119,7 @@ def _parameters(rng, protocol):
             "heartbeat": f"{timeout_ms // rng.choice([2, 3, 5])}ms",
             "pre_vote": rng.random() < 0.5,
             "check_quorum": rng.random() < 0.5,
+            **rng.choice(_REPLICATION),
         }
     if protocol == "2pc":
         waits = ("vote_timeout", "inquire", "resend")
@@ -127,11 +153,11 @@ def _parameters(rng, protocol):
     return parameters
 
 
-def _fault(rng, protocol, n_nodes, unit_ms):
+def _fault(rng, protocol, n_nodes, unit_ms, start):
     named = f"n{rng.randint(1, n_nodes)}"
     roles = {"raft": ["leader"] * 3, "2pc": ["coordinator"]}.get(protocol, [])
     target = rng.choice([named, named, {"random": 1}, *roles])
-    at = {"at": f"{rng.randint(1, 10) * unit_ms}ms", "optional": True}
+    at = {"at": f"{(start + rng.randint(1, 10)) * unit_ms}ms", "optional": True}
     timed = {**at, "for": f"{rng.randint(1, 7) * unit_ms}ms"}
     if rng.random() < 0.05:
         timed = at
@@ -143,6 +169,7 @@ def _fault(rng, protocol, n_nodes, unit_ms):
             {**at, "restart": target},
             {**timed, "crash": target},
             {**timed, "crash": target},
+            {**at, "for": f"{rng.randint(10, 30) * unit_ms}ms", "crash": target},
             {**timed, "pause": target},
             {**timed, "slow": target, "factor": 20},
             {**timed, "crash_loop": target, "up": f"{unit_ms}ms", "down": f"{unit_ms // 3}ms"},
@@ -166,9 +193,10 @@ def runs_of(number):
         yield listed, sb.run(listed, number, trace=False)
 
 
-if __name__ == "__main__":
+def main(first, last):
+    warnings.simplefilter("ignore", UserWarning)  # some timings are unwise on purpose
     counts = Counter()
-    for number in range(int(sys.argv[1]), int(sys.argv[2]) + 1):
+    for number in range(first, last + 1):
         for scenario, run in runs_of(number):
             verdict = run.verdict.verdict
             style = "auto" if scenario["checks"] == "auto" else "listed"
@@ -176,8 +204,18 @@ if __name__ == "__main__":
             if verdict != "ok":
                 omitted = run.scenario.completion.omitted
                 why = run.verdict.why if run.checks else omitted[0].why
-                print(number, style, scenario["protocol"], verdict, why)
+                print(number, style, scenario["protocol"], verdict, why, flush=True)
             if verdict == "violated":
-                print(" ", json.dumps(scenario), run.scenario.raw["checks"])
-    for key, count in sorted(counts.items()):
-        print(*key, count)
+                print(" ", json.dumps(scenario), run.scenario.raw["checks"], flush=True)
+    totals = Counter()
+    for (style, protocol, verdict), count in sorted(counts.items()):
+        print(style, protocol, verdict, count)
+        totals[style, verdict] += count
+    for style in ("auto", "listed"):
+        held, violated, unknown = (totals[style, one] for one in ("ok", "violated", "unknown"))
+        print(f"{style}: {held} hold, {violated} violated, {unknown} inconclusive")
+    return 1 if totals["auto", "violated"] or totals["listed", "violated"] else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(int(sys.argv[1]), int(sys.argv[2])))

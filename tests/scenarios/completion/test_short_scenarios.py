@@ -228,7 +228,7 @@ ELECTION_SAFETY = ["replicated-log", "linearizable"]
             "source",
         ),
         ("raft", {"faults": [{"at": "1s", "crash": {"random": 3}}]}, ELECTION_SAFETY, "majority"),
-        ("raft", {"link": {"latency": "100ms"}}, ELECTION_SAFETY, "too short"),
+        ("raft", {"link": {"latency": "100ms"}}, ELECTION_SAFETY, "so short"),
         ("raft", {"duration": "6s", "faults": CRASH}, ELECTION_SAFETY, "duration: 7.6s"),
         ("raft", {"faults": [{"at": "1s", "disk": "n1", "fault": "wipe"}]}, [], "durable"),
         (
