@@ -39,6 +39,7 @@ from splitbrain.scenarios.process.parameters import (
 )
 from splitbrain.scenarios.process.registry import EXPECTED, PROTOCOLS
 from splitbrain.scenarios.reading.assumptions import parse_assumptions
+from splitbrain.scenarios.reading.detector_parameters import at_bare_name, nest, written_bare_names
 from splitbrain.scenarios.reading.draw_syntax import parse_draw
 from splitbrain.scenarios.reading.faults import FaultContext
 from splitbrain.scenarios.reading.scalar_fields import (
@@ -132,6 +133,9 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
         "disk_sync": fields.read_optional("disk", parse_disk, None),
     }
     context = _read_context(fields)
+    if bare := written_bare_names(context.right, raw.get("parameters")):
+        raw = {**raw, "parameters": nest(raw["parameters"], bare)}
+        fields.value = {**fields.value, "parameters": raw["parameters"]}
     release = values["release"] or CURRENT  # None if it is invalid
     values["traffic"] = context.traffic
     if not release.derives_timing:
@@ -157,6 +161,7 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
     _check_names(fields, kinds, values["checks"])
     for key in ("draw", "drawn"):  # only their syntax: paths and values need a valid scenario
         fields.read_optional(key, parse_draw, None)
+    fields.errors[:] = [at_bare_name(one, bare) for error in fields.errors for one in error.errors]
     fields.raise_errors()
     assert context.right is not None and context.topology is not None
     assert nodes is not None and duration_us is not None

@@ -22,6 +22,7 @@ from splitbrain.scenarios.process.plugins import PATH_SCHEMA
 from splitbrain.scenarios.process.registry import PROTOCOLS
 from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS
 from splitbrain.scenarios.reading import key_descriptions as descriptions
+from splitbrain.scenarios.reading.detector_parameters import bare_names
 from splitbrain.scenarios.reading.graph_files import SUFFIXES
 from splitbrain.scenarios.reading.scalar_fields import MAX_NODES, NAME, NODE_ID
 from splitbrain.scenarios.reading.scenario import KEYS
@@ -310,10 +311,21 @@ def _protocol_rules(protocol: Protocol) -> Schema:
     chosen = {"properties": {"protocol": {"const": protocol.name}}, "required": ["protocol"]}
     operations = {"properties": {"invoke": {"enum": list(operations_of(protocol.cls))}}}
     then = {
-        "parameters": _any(parameters_schema(protocol), _NULL),
+        "parameters": _any(*_parameter_forms(protocol), _NULL),
         "workload": {"items": operations},
     }
     return {"if": chosen, "then": {"properties": then}}
+
+
+def _parameter_forms(protocol: Protocol) -> list[Schema]:
+    """Return a protocol's parameters, and any form with bare names in place of ``detectors``."""
+    full = parameters_schema(protocol)
+    if not (names := bare_names(protocol)):
+        return [full]
+    properties = dict(full["properties"])
+    bundled, _ = properties.pop("detectors")["additionalProperties"]["anyOf"]
+    properties |= {name: bundled["properties"][name] for name in names}
+    return [full, {**full, "properties": properties}]
 
 
 # -- shared definitions: latencies, links, topologies, the nemesis --------------------------------

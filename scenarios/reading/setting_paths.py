@@ -23,8 +23,12 @@ from typing import Any
 from splitbrain._runtime.parameters import key_aliases
 from splitbrain.scenarios.model import AUTO, has_auto
 from splitbrain.scenarios.process.node_kinds import parse_kinds
-from splitbrain.scenarios.process.parameter_types import written_name
 from splitbrain.scenarios.process.parameters import has_custom_parser, parameter_names
+from splitbrain.scenarios.reading.detector_parameters import (
+    detector_parameters,
+    nest,
+    written_bare_names,
+)
 from splitbrain.scenarios.reading.scenario import KEYS
 from splitbrain.scenarios.reading.schema import NEMESIS_KEYS
 from splitbrain.sim.links.links import LINK_KEYS
@@ -94,14 +98,27 @@ def full_path(raw: Mapping[str, Any], name: str) -> str:
     Raises:
         FieldError: If several settings have that name.
     """
+    section, _, key = name.partition(".")
+    if section == "parameters" and key and "." not in key:
+        return _detector_path(raw, key) or name
     if "." in name or name in raw or name in KEYS:
         return name
+    raw = _with_nested_parameters(raw)
     # Both names of a parameter give the same path, so they do not count as two settings.
     paths = {without_alias(raw, path): path for path in _paths_ending_in(raw, name)}
     if len(paths) > 1:
         hint = f"write {' or '.join(paths.values())}"
         raise FieldError(name, "a name that only one setting has", path=(name,), hint=hint)
     return next(iter(paths.values()), name)
+
+
+def _detector_path(raw: Mapping[str, Any], name: str) -> str | None:
+    """Return the path that ``parameters.NAME`` stands for, if only one detector has that name."""
+    declared = _valid_keys(dict(raw), ("parameters",)) or ()
+    if "detectors" not in declared or name in declared:
+        return None
+    owners = [detector for detector, names in _detector_parameters(raw).items() if name in names]
+    return f"parameters.detectors.{owners[0]}.{name}" if len(owners) == 1 else None
 
 
 def _paths_ending_in(raw: Mapping[str, Any], name: str) -> Iterator[str]:
@@ -129,25 +146,20 @@ def _written_paths(section: object, path: str, name: str) -> Iterator[str]:
 
 def _detector_parameters(raw: Mapping[str, Any]) -> dict[str, list[str]]:
     """Return the names of each failure detector's parameters, whether or not they are written."""
-    from splitbrain.protocols.detectors.catalogue import KINDS
-    from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
-
     protocols = [kind.protocol for kind in parse_kinds(raw.get("protocol"))]
-    if len(protocols) != 1 or not issubclass(protocols[0].cls, PushHeartbeat):
+    if len(protocols) != 1:
         return {}
     parameters = raw.get("parameters")
     written = parameters.get("detectors") if isinstance(parameters, Mapping) else None
-    # A user's subclass may have any default, which a bare name must not replace.
-    is_bundled = protocols[0].cls.__module__.startswith("splitbrain.protocols.")
-    default: Mapping[str, Any] = {"fixed": {}} if is_bundled else {}
-    detectors = written or protocols[0].defaults.get("detectors", default)
-    found = {}
-    for detector, options in detectors.items() if isinstance(detectors, Mapping) else ():
-        kind = str(options.get("use", detector) if isinstance(options, Mapping) else detector)
-        if kind in KINDS:
-            _, defaults = KINDS[kind]
-            found[detector] = [written_name(name) for name in defaults]
-    return found
+    return detector_parameters(protocols[0], written)
+
+
+def _with_nested_parameters(raw: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Write out the bare names in ``parameters``, so that each setting has only one path."""
+    with suppress(FieldError):  # the loader reports an invalid protocol later
+        if names := written_bare_names(parse_kinds(raw.get("protocol")), raw.get("parameters")):
+            return {**raw, "parameters": nest(raw["parameters"], names)}
+    return raw
 
 
 def _aliases(raw: Mapping[str, Any], path: Path) -> dict[str, str]:
@@ -184,6 +196,8 @@ def _locate(raw: Raw, dotted: str) -> tuple[Any, Path]:
     container: Any = raw
     path: Path = ()
     dotted = full_path(raw, dotted)
+    if dotted.startswith("parameters.detectors"):
+        raw.update(_with_nested_parameters(raw))
     # The keys of draw are themselves paths.
     max_splits = 1 if dotted.startswith("draw.") else -1
     *parents, last = dotted.split(".", max_splits)

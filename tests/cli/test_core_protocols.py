@@ -54,7 +54,7 @@ def test_phi_accrual_uses_the_phi_detector_by_default(bug):
 
 def test_misplaced_detector_parameter_is_shown_in_its_place():
     with pytest.raises(ScenarioError, match=r"write `.*detectors: \{phi: \{threshold: 4\}\}"):
-        sb.load("phi-accrual", parameters={"threshold": 4})
+        sb.load({"protocol": "phi-accrual", "threshold": 4})
 
 
 def test_unknown_protocol_gets_the_closest_names():

@@ -25,6 +25,7 @@ from splitbrain.scenarios.reading.corrections.unplaced_keys import (
     no_place_hint,
     other_detector_hint,
 )
+from splitbrain.scenarios.reading.detector_parameters import written_bare_names
 from splitbrain.scenarios.reading.scenario import KEYS
 from splitbrain.sim.links.links import jitter_as_ranges, link_mapping, parse_link
 from splitbrain.sim.validation import (
@@ -102,8 +103,9 @@ class _Placer:
         parse: Callable[[object], object] = parse_link
         if section == "parameters":
             parse = partial(parse_parameters, kinds.each[0].protocol)
+        bare = written_bare_names(kinds, given) if section == "parameters" else {}
         for item in items_of(given, self._draft.origin_of((section,))):
-            if not _is_unknown_key(parse, item):
+            if item.key in bare or not _is_unknown_key(parse, item):
                 continue
             moved = with_unit(item)
             places = list(places_of(moved.key, kinds, self._draft.data.get("parameters")))

@@ -11,6 +11,7 @@ from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.process.parameter_types import written_name
 from splitbrain.scenarios.process.parameters import accepted_keys, has_custom_parser
 from splitbrain.scenarios.reading.corrections.spelling import respell, words_of
+from splitbrain.scenarios.reading.detector_parameters import bare_names
 from splitbrain.scenarios.reading.scenario import KEYS
 from splitbrain.scenarios.traffic.parse import TRAFFIC_KEYS
 from splitbrain.sim.links.links import LINK_KEYS
@@ -73,7 +74,10 @@ def _parameter_places(key: str, protocol: Protocol, parameters: object) -> Itera
         # Only the default detector: naming another one would replace it.
         fillers += ("failure", "suspect", "suspicion", "size")
         if name := respell(key, detector_keys(detector), fillers):
-            yield ("parameters", "detectors", detector, name)
+            # A file that names the detector's parameters directly cannot have `detectors` too.
+            keys = parameters if isinstance(parameters, Mapping) else ()
+            is_direct = any(other in keys for other in bare_names(protocol))
+            yield ("parameters", name) if is_direct else ("parameters", "detectors", detector, name)
 
 
 def default_detector(protocol: Protocol) -> str | None:

@@ -3,11 +3,24 @@
 import pytest
 
 import splitbrain as sb
+from splitbrain.protocols.detectors.estimator import Estimator
+from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
+from splitbrain.protocols.detectors.timeouts import FixedTimeout
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.reading.overrides import with_overrides
 
 NAMESAKE = {"detectors": {"timeout": {"use": "fixed"}}}
 TWO_TIMEOUTS = {"detectors": {"fixed": {"timeout": "1s"}, "long": {"use": "fixed"}, "phi": {}}}
+
+
+@sb.process(clock=True)
+class MyDetector(PushHeartbeat):
+    pass
+
+
+@sb.process(clock=True)
+class OwnDefault(PushHeartbeat):
+    detectors: tuple[tuple[str, Estimator], ...] = (("mine", FixedTimeout()),)
 
 
 @pytest.mark.parametrize(
@@ -60,9 +73,52 @@ def test_a_group_that_is_labelled_like_a_parameter_draws_as_in_release_0_8():
     assert drawn == ["2s", "1s", "2s", "2s", "1s", "2s", "1s", "1s"]
 
 
-def test_a_detectors_parameter_under_parameters_is_shown_its_path():
-    with pytest.raises(ScenarioError, match=r"write parameters\.detectors\.phi\.threshold"):
-        with_overrides({"protocol": "phi-accrual"}, {"parameters.threshold": 4})
+@pytest.mark.parametrize(
+    ("protocol", "bare"),
+    [
+        ("heartbeat", {"timeout": "5s"}),
+        ("phi-accrual", {"threshold": 3, "window": 20}),
+        (MyDetector, {"timeout": "5s"}),
+    ],
+)
+def test_a_file_may_have_a_detectors_parameter_under_parameters(protocol, bare):
+    raw = {"protocol": protocol, "checks": "auto", "parameters": {"interval": "2s"}}
+    in_file = sb.load({**raw, "parameters": {"interval": "2s", **bare}})
+    assert in_file.raw == sb.load(raw, **bare).raw != sb.load(raw).raw
+
+
+@pytest.mark.parametrize("path", ["window", "parameters.window", "parameters.detectors.phi.window"])
+@pytest.mark.parametrize("bare", [{"threshold": 3}, {"threshold": 3, "window": 9}])
+def test_an_override_keeps_the_other_bare_names_of_a_file(bare, path):
+    scenario = sb.load({"protocol": "phi-accrual", "parameters": bare}, **{path: 20})
+    assert scenario.parameters == {"detectors": {"phi": {"threshold": 3, "window": 20}}}
+
+
+@pytest.mark.parametrize(
+    ("protocol", "parameters"),
+    [
+        ("heartbeat", {"timeout": "soon"}),
+        ("heartbeat", {"timeout": "5s", "detectors": {"fixed": {}}}),
+        ("phi-accrual", {"timeout": "5s"}),
+        (OwnDefault, {"timeout": "5s"}),
+    ],
+)
+def test_an_invalid_bare_name_is_refused_where_it_is_written(protocol, parameters):
+    with pytest.raises(ScenarioError) as caught:
+        sb.load({"protocol": protocol, "parameters": parameters})
+    assert [problem.field for problem in caught.value.problems] == ["parameters.timeout"]
+
+
+def test_a_misspelled_name_beside_a_bare_one_is_respelled_in_its_place():
+    with pytest.raises(ScenarioError) as caught:
+        sb.load({"protocol": "phi-accrual", "parameters": {"threshold": 3, "Window": 9}})
+    assert [problem.hint for problem in caught.value.problems] == ["did you mean 'window'?"]
+
+
+def test_another_protocol_does_not_keep_the_detector_of_a_bare_name():
+    scenario = sb.load({"protocol": "heartbeat", "parameters": {"timeout": "5s"}})
+    with pytest.raises(ScenarioError, match="phi has no timeout"):
+        sb.load(scenario, protocol="phi-accrual")
 
 
 def test_an_unknown_name_lists_the_bare_names():
