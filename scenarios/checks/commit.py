@@ -1,7 +1,7 @@
 """Checks and metrics for atomic commitment, from a run's observations and client history.
 
 With a ``may_block`` other than ``any-crash``, AC5 applies to the coordinator as well: unless it has
-crashed at some point, it must reach a decision even if no participant is waiting for one.
+crashed since a transaction began, it must decide it even if no participant is waiting for that.
 """
 
 from __future__ import annotations

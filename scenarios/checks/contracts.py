@@ -205,7 +205,8 @@ that the checks know that the detector exists even in a run without suspicions.
 """
 GOSSIP = Contract({"Learned": {"rumor": _ANY}}, ("Learned",))
 """Every node emits ``Learned`` when it first holds a rumor, and so does the rumor's source.
-``rumor`` is a string or number that identifies it.
+``rumor`` is a string or number that identifies it. If it is the ``rumor`` of an operation
+``Publish``, ``delivered-to-all`` also notices a rumor that was acknowledged and never learned.
 
 The metric's ``traffic`` counts the messages that contain this value in any field. If a message only
 names a rumor, as feedback or a digest does, give it a field or property ``rumors`` with the rumors
@@ -257,6 +258,9 @@ as a no vote. Every node emits ``Decided`` when it makes or learns the decision,
 * Termination (AC5) is checked only if you set ``bound``. If a node stays down, ``may_block`` says
   whether the others may wait for it. Declare what your protocol promises with
   ``@sb.contract(may_block="coordinator-down")``, or set it on the check.
+* A yes vote obliges its participant to emit ``Decided`` (AC5). Under the read-only optimization, a
+  participant leaves after its vote and never learns the outcome. Leave it out of
+  ``Began.participants``, and let it emit ``Voted`` only for a no.
 * If a node crashes before a step's changes have reached its disk, the check treats that step as
   never having happened.
 """

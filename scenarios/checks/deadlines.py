@@ -34,8 +34,13 @@ def stable_from(run: RunResult) -> int:
 
 def disturbances(run: RunResult) -> list[Span]:
     """Return when each fault other than a crash or pause could affect the nodes."""
+    return [span for _, span in disturbances_by_fault(run)]
+
+
+def disturbances_by_fault(run: RunResult) -> list[tuple[FaultRecord, Span]]:
+    """Return the `disturbances`, each with the record of its fault."""
     return [
-        (record.began_us, _over_or_end_us(run, record))
+        (record, (record.began_us, _over_or_end_us(run, record)))
         for record in _deadline_faults(run)
         if record.fault.affects != "process"
     ]

@@ -181,6 +181,9 @@ def check_completeness(records: Sequence[PairRecord], run: RunResult, p: Paramet
 
 def check_timing(records: Sequence[PairRecord], run: RunResult, p: Parameters) -> Result:
     """Check the ``timely-detection`` bounds of one detector."""
+    # It imports the bundled detectors, which other runs do not need.
+    from splitbrain.scenarios.checks.affected_pairs import disturbances_by_pair
+
     bounds = detector_timing.TimingBounds(
         detection_us=p["bound_us"],
         trust_us=p["trust_us"] or p["bound_us"],
@@ -189,5 +192,10 @@ def check_timing(records: Sequence[PairRecord], run: RunResult, p: Parameters) -
         pause_guard_us=p["pause_guard_us"],
     )
     return detector_timing.check_timely_detection(
-        records, bounds, disturbances(run), pause_times(run), from_us=_violated_from_us(run)
+        records,
+        bounds,
+        disturbances(run),
+        pause_times(run),
+        from_us=_violated_from_us(run),
+        faults_of_pair=disturbances_by_pair(run),
     )

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
@@ -12,13 +13,16 @@ from splitbrain.scenarios.checks.checker_inputs import (
     rumor_arrivals,
     stable_from,
 )
+from splitbrain.scenarios.checks.deadlines import awaited_faults
 from splitbrain.scenarios.checks.definition import Parameters
 from splitbrain.sim.check import gossip
 from splitbrain.sim.check.evidence import Evidence, to_trace_form
 from splitbrain.sim.check.result import Result, Violated
+from splitbrain.sim.units import format_duration
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
+    from splitbrain.sim.cluster import OperationRecord
 
 
 def check_delivery(run: RunResult, p: Parameters) -> Result | dict[str, Result]:
@@ -39,13 +43,91 @@ def check_delivery(run: RunResult, p: Parameters) -> Result | dict[str, Result]:
         if isinstance(result, Violated):
             result = _with_publication(result, run, rumor)
         results[rumor] = result
+    unlearned = _unlearned_publications(run, results)
+    for publication in unlearned:
+        if _had_time_to_spread(run, publication, p["bound_us"]):
+            result = _check_unlearned(run, publication, p["bound_us"])
+            results.setdefault(_rumor_of(publication), result)
     if not results:
         why = "no rumor was published, so there is no delivery to check"
+        if unlearned:
+            why = "each rumor's source crashed before it could pass it on, so no delivery is due"
         return Evidence().lacks(gossip.DELIVERY, why)
     if len(results) > 1:
         return results
     (only_result,) = results.values()
     return only_result
+
+
+def _rumor_of(publication: OperationRecord) -> str:
+    return str(field_of(publication.call, "rumor"))
+
+
+def _unlearned_publications(run: RunResult, learned: Collection[str]) -> list[OperationRecord]:
+    """Return the successful calls of ``Publish`` whose rumor no node has learned."""
+    from splitbrain.protocols.dissemination.rumor import RumorMongering
+
+    publications = [
+        record
+        for record in run.history
+        if kind_of(record.call) == "Publish" and field_of(record.call, "rumor") is not None
+    ]
+    # A user's `Learned` may identify a rumor in another way than `Publish`, such as by a number.
+    published = set(map(_rumor_of, publications))
+    uses_same_names = bool(learned) and published.issuperset(learned)
+    is_known = all(issubclass(cls, RumorMongering) for cls in run.scenario.kinds.classes)
+    if not (uses_same_names or is_known):
+        return []
+    sources = set(correct_nodes(run))
+    return [
+        record
+        for record in publications
+        if record.outcome is not None
+        and record.outcome.kind == "ok"
+        and record.node in sources
+        and _rumor_of(record) not in learned
+    ]
+
+
+def _had_time_to_spread(run: RunResult, publication: OperationRecord, bound_us: int) -> bool:
+    """Return whether a rumor's source stayed up until a whole bound had passed without a fault.
+
+    A source may queue a rumor in memory, and emit ``Learned`` only when it comes to spread it.
+    """
+    calm_from_us = publication.completed_us or 0
+    for fault in sorted(awaited_faults(run), key=lambda fault: fault.began_us):
+        if fault.began_us < calm_from_us + bound_us:
+            calm_from_us = max(calm_from_us, run.end_us if fault.over_us is None else fault.over_us)
+    crashes_us = (crash_us for crash_us, _ in down_times(run)[publication.node])
+    return not any(publication.invoked_us <= at < calm_from_us + bound_us for at in crashes_us)
+
+
+def _check_unlearned(run: RunResult, publication: OperationRecord, bound_us: int) -> Result:
+    """Check the delivery of a rumor that was acknowledged, but that no node has learned."""
+    acknowledged_us = publication.completed_us or 0
+    result = gossip.check_eventual_delivery(
+        (),
+        correct_nodes(run),
+        start_us=min(max(acknowledged_us, stable_from(run)), run.end_us),
+        bound_us=bound_us,
+        end_us=run.end_us,
+        downs=down_times(run),
+    )
+    if not isinstance(result, Violated):
+        return result
+    rumor = field_of(publication.call, "rumor")
+    why = (
+        f"{publication.node} acknowledged the rumor {rumor!r} at "
+        f"{format_duration(acknowledged_us)}, but no node ever learned it"
+    )
+    return Evidence(gossip.DELIVERY).violate(
+        gossip.DELIVERY,
+        why,
+        (publication.node,),
+        result.counterexample.time_us,
+        operations=[publication],
+        values=[rumor],
+    )
 
 
 def _with_publication(violation: Violated, run: RunResult, rumor: str) -> Violated:

@@ -6,7 +6,8 @@ text: |
   transfer amounts, and some overdraw an account. Decisions must be atomic and be reached once the
   faults end, conflicting transactions must never be prepared together, and the history must be
   strictly serializable. A coordinator that recovers must finish its transactions. In some seeds
-  nodes crash for good, which may block only what the termination protocol cannot resolve.
+  nodes crash for good, which may block only what the termination protocol cannot resolve. Others
+  have no faults, and a transaction must then commit if all vote yes in time.
 protocol: two-phase-commit
 parameters: {vote_timeout: 100ms, inquire: 100ms, resend: 200ms}
 nodes: 3
@@ -49,6 +50,8 @@ draw:
   link.duplicate: [0%, 10%]
   disk: [null, {sync: 1ms..4ms}]
   clocks: [null, {n1: {ppm: -100000}, n2: {ppm: 100000}}]
+  bundled_commit_without_faults:  # AC4 needs such seeds; the loader skips this name for old releases
+    one_of: [{}, {}, {}, {}, {}, {}, {}, {}, {}, {nemesis: null}]
 nemesis: auto
 time_scale: 100ms
 checks:

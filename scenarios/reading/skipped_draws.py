@@ -1,4 +1,4 @@
-"""Leaves out the choices of ``fuzz-raft`` that do not fit the class under test.
+"""Leaves out the choices of ``fuzz-*`` that do not fit the class under test, or the release.
 
 Suppose that a variant of Raft keeps its term only in memory, as the seeded bug ``term-not-durable``
 does. Two choices need that term on disk: one starts the servers with a stored term, and the other
@@ -27,6 +27,7 @@ from splitbrain.sim.validation import FieldError
 
 _FUZZ_RAFT = Path(__file__).parent.parent / "hunts" / "fuzz-raft.yaml"
 _KEEP_ALIVE = "bundled_raft_keep_alive"  # an entry that ``fuzz-raft`` gained after release 0.7
+_NO_FAULTS = "bundled_commit_without_faults"  # one that ``fuzz-2pc`` gained after release 0.9
 _DISKS = "disks_at_start"
 
 
@@ -35,6 +36,8 @@ def applicable_dimensions(scenario: Scenario) -> dict[str, Dimension]:
     dimensions = parse_draw(scenario.raw.get("draw"))
     if _KEEP_ALIVE in dimensions and not _draws_keep_alive(scenario):
         del dimensions[_KEEP_ALIVE]
+    if not scenario.release.replays_old_messages:
+        dimensions.pop(_NO_FAULTS, None)
     disks = dimensions.get(_DISKS)
     if isinstance(disks, Choices):
         # An empty alternative takes the place of a skipped one, because the number of alternatives

@@ -13,6 +13,7 @@ AC5 says nothing while a node stays down. `MayBlock` extends it to the survivors
 
 Coordinators must emit ``Began(tx, participants)`` and ``Counted(tx, participant)``; participants
 ``Voted(tx, yes)`` and, after a crash, ``InDoubt(tx)``; both ``Decided(tx, commit)``.
+A yes vote obliges its participant to decide, so one that leaves after a read-only vote emits none.
 """
 
 from __future__ import annotations
@@ -23,7 +24,7 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import Any, Literal, NamedTuple
 
-from splitbrain._runtime.text import join_nodes
+from splitbrain._runtime.text import join_nodes, pluralize
 from splitbrain.protocols.contract import MAY_BLOCK as MAY_BLOCK
 from splitbrain.protocols.contract import MayBlock as MayBlock
 from splitbrain.protocols.contract import field_of, kind_of
@@ -132,6 +133,7 @@ class Transaction:
     began_event: int = -1
     steps: list[TransactionStep] = field(default_factory=list)
     name: str = ""  # what a verdict calls it, instead of its id
+    began_after_last_crash: bool = False  # whether the coordinator crashed, but only before Began
 
     def status_at(self, at_us: int) -> Status:
         """Return what the nodes had decided by some time.
@@ -213,7 +215,8 @@ def collect_transactions(
     """
     transactions: dict[Any, Transaction] = {}
     crashes: Counter[str] = Counter()
-    for at_us, node, observation, event in _with_beginnings_first(observations):
+    records = list(observations)
+    for at_us, node, observation, event in _with_beginnings_first(records):
         kind = kind_of(observation)
         tx = field_of(observation, "tx")
         if not needs_began and tx not in transactions and kind in ("Voted", "InDoubt", "Decided"):
@@ -229,7 +232,25 @@ def collect_transactions(
             continue
         elif tx in transactions:
             _record_observation(transactions[tx], observation, node, at_us, event, crashes[node])
+    if crashes:
+        for tx in _begun_after_last_crash(records):
+            transactions[tx].began_after_last_crash = True
     return transactions
+
+
+def _begun_after_last_crash(stream: Iterable[ObservationRecord]) -> list[Any]:
+    """Return the ids of the transactions that a node began after the last of its crashes."""
+    begun: set[Any] = set()
+    since_crash: dict[str, list[Any]] = {}
+    for _, node, observation, _ in stream:
+        if observation is NodeEvent.CRASH:
+            since_crash[node] = []
+        elif kind_of(observation) == "Began":
+            tx = field_of(observation, "tx")
+            if tx not in begun and node in since_crash:  # a recovery may repeat Began
+                since_crash[node].append(tx)
+            begun.add(tx)
+    return [tx for ids in since_crash.values() for tx in ids]
 
 
 def _with_beginnings_first(observations: Iterable[ObservationRecord]) -> list[ObservationRecord]:
@@ -297,7 +318,8 @@ def check_commit_properties(
         down: Nodes still down at the end.
         may_block: When the survivors may wait for the nodes in ``down``.
         never_crashed: Coordinators that must decide even if no participant waits for them. Others
-            may have forgotten the transaction in a crash.
+            may have forgotten the transaction in a crash. Unless ``may_block`` is ``any-crash``,
+            a crash before the transaction began does not count.
         crashes_known: Whether ``found`` was collected from a stream, which shows every crash. Only
             then, or without failures, is a no vote known to stand despite a later yes.
         evidence: The caller's evidence, if it has findings of its own.
@@ -328,6 +350,12 @@ def check_commit_properties(
         facts |= {"judged": evidence[AC5], "slowest_us": slowest_us}
     count = "1 transaction was" if len(decided) == 1 else f"{len(decided)} transactions were"
     summary = f"{count} decided with no disagreement"
+    if failure_free and (excused := sum(map(_is_abort_excused, decided))):
+        facts["excused_aborts"] = excused
+        summary += (
+            f"; AC4 excused {pluralize(excused, 'abort')} without a no vote, because the "
+            "coordinator had not counted every vote yet"
+        )
     if blocking := _describe_blocking(evidence, found, survivors):
         facts |= {"blocked": evidence[BLOCKING], "caveat": blocking}
         summary += f"; {blocking}"
@@ -415,17 +443,21 @@ def _check_commit_was_unanimous(
 
 def _check_non_triviality(evidence: Evidence, transaction: Transaction) -> _Violation | None:
     """Check AC4 on a transaction of a run without failures."""
-    if transaction.no:
+    if transaction.no or _is_abort_excused(transaction):
         return None
     first = transaction.decided[0]
-    # A vote that arrives after the first decision counts as a failure, and so permits an abort.
-    if not first.commit and _missing_at_first_decision(transaction, transaction.counted):
-        return None
     evidence.count(AC4)
     if first.commit:
         return None
     why = f"{first.node} decided abort, although all had voted yes and nothing had failed"
     return _Violation(AC4, why, first.at_us, (first.node,), (first.event,))
+
+
+def _is_abort_excused(transaction: Transaction) -> bool:
+    """Return whether only a missing vote explains an abort. A late vote counts as a failure."""
+    if transaction.no or transaction.outcome:
+        return False
+    return bool(_missing_at_first_decision(transaction, transaction.counted))
 
 
 def _report_violation(
@@ -484,7 +516,13 @@ class _Survivors:
         return frozenset(self.down).intersection(nodes)
 
     def may_have_forgotten(self, transaction: Transaction, node: str) -> bool:
-        return node not in transaction.yes and node not in self.never_crashed
+        return node not in transaction.yes and self.may_have_lost_state(transaction)
+
+    def may_have_lost_state(self, transaction: Transaction) -> bool:
+        """Return whether a crash may have erased what the coordinator knew of a transaction."""
+        if transaction.began_after_last_crash and self.may_block != "any-crash":
+            return False
+        return transaction.coordinator not in self.never_crashed
 
     def is_allowed_to_block(self, transaction: Transaction) -> bool:
         coordinator = transaction.coordinator
@@ -501,7 +539,7 @@ class _Survivors:
         if self.may_block == "total-failure" and are_all_uncertain and have_all_crashed:
             is_a_participant_down = len(up) < len(transaction.participants)
             has_coordinator_crashed_undecided = (
-                coordinator not in self.never_crashed
+                self.may_have_lost_state(transaction)
                 and transaction.durably_decided_us(coordinator) is None
             )
             return is_coordinator_down or (

@@ -5,14 +5,15 @@ stable period of a monitor and its target, its output must be right once a bound
 detection time if the target is down, and the time to regain trust if it is up.
 
 A node's pause or recovery excuses a wrong output only where that node is the monitor or the target.
-Other faults, such as a partition, excuse every monitor until the messages that they delayed have
-arrived. A node whose monitors are all down for good is never suspected, which is a violation too.
-If a wrong output is still excused when the run ends, the verdict is ``Unknown``.
+Other faults, such as a partition, excuse the pairs that they can affect, by default all, until the
+messages that they delayed have arrived. A node whose monitors are all down for good is never
+suspected, which is a violation too. If a wrong output is still excused when the run ends, the
+verdict is ``Unknown``.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
@@ -38,6 +39,7 @@ TRUST_TIME = Obligation(
     standalone=True,
 )
 OBLIGATIONS = (DETECTION_TIME, TRUST_TIME)
+_FaultsOf = Callable[[PairRecord], Sequence[Span]]
 
 
 @dataclass(frozen=True, slots=True)
@@ -77,6 +79,7 @@ def check_timely_detection(
     pauses: Mapping[str, Sequence[Span]],
     *,
     from_us: int = 0,
+    faults_of_pair: Callable[[str, str], Sequence[Span]] | None = None,
 ) -> Result:
     """Check that each monitor's output is right in every stable period, within ``bounds``.
 
@@ -86,16 +89,21 @@ def check_timely_detection(
         faults: When a fault other than a crash or pause may have affected any pair.
         pauses: When each node was paused.
         from_us: The time before which outputs are not checked.
+        faults_of_pair: Returns those of the ``faults`` that can affect a monitor and its target.
     """
+
+    def faults_of(record: PairRecord) -> Sequence[Span]:
+        return faults if faults_of_pair is None else faults_of_pair(record.monitor, record.target)
+
     evidence = Evidence(*OBLIGATIONS)
     wrong_outputs: list[_WrongOutput] = []
     for record in records:
-        wrong_outputs += _check_pair(evidence, record, bounds, faults, pauses, from_us)
-    _check_orphans(evidence, records, bounds, faults)
+        wrong_outputs += _check_pair(evidence, record, bounds, faults_of(record), pauses, from_us)
+    _check_orphans(evidence, records, bounds, faults_of)
     if wrong_outputs:
         _report_wrong_output(evidence, min(wrong_outputs, key=lambda wrong: wrong.output.time_us))
     if not evidence[DETECTION_TIME]:
-        due_us = _last_detection_deadline_us(records, bounds, faults, pauses)
+        due_us = _last_detection_deadline_us(records, bounds, faults_of, pauses)
         if records and due_us >= records[0].end_us:
             why = f"the run ended before a crash had to be detected, at {shown(due_us)}"
             evidence.undecided(DETECTION_TIME, why, due_us=due_us)
@@ -133,12 +141,13 @@ def _check_pair(
 
 
 def _check_orphans(
-    evidence: Evidence, records: Sequence[PairRecord], bounds: TimingBounds, faults: Sequence[Span]
+    evidence: Evidence, records: Sequence[PairRecord], bounds: TimingBounds, faults_of: _FaultsOf
 ) -> None:
     """Report each crashed node that had to be detected after all its monitors were down."""
     for orphan in find_orphans(records):
         record = orphan.records[0]
         overdue = (orphan.since_us + bounds.detection_us, record.end_us)
+        faults = [span for pair in orphan.records for span in faults_of(pair)]
         unexcused = _without(overdue, _extended(faults, bounds.detection_us))
         if unexcused:
             due_us, _ = unexcused[0]
@@ -197,7 +206,7 @@ def _owe_correction(
 def _last_detection_deadline_us(
     records: Sequence[PairRecord],
     bounds: TimingBounds,
-    faults: Sequence[Span],
+    faults_of: _FaultsOf,
     pauses: Mapping[str, Sequence[Span]],
 ) -> int:
     """Return when the correct monitors must suspect the nodes that stay down; 0 if none does."""
@@ -205,7 +214,7 @@ def _last_detection_deadline_us(
     for record in records:
         crash_us = record.permanent_crash_us()
         if crash_us is not None and record.monitor_is_correct():
-            excuses = [*faults, *record.monitor_downs, *pauses.get(record.monitor, ())]
+            excuses = [*faults_of(record), *record.monitor_downs, *pauses.get(record.monitor, ())]
             deadlines.append(max([crash_us, *(end for _, end in excuses)]) + bounds.detection_us)
     return max(deadlines)
 

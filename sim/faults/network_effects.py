@@ -170,6 +170,7 @@ class NetworkEffects:
             if any(target.kind in ("role", "random") for target in targets):
                 chosen.extend(nodes)
         usage.targets = tuple(dict.fromkeys(chosen))
+        usage.link_ends = (frozenset(src), frozenset(dst))
         pairs = {(a, b) for a in src for b in dst if a != b}
         if getattr(fault, "both", False):  # both directions
             return frozenset(pairs | {(b, a) for a, b in pairs})

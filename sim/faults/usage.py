@@ -14,6 +14,7 @@ from splitbrain.sim.units import format_seconds
 
 F = TypeVar("F", bound=f.Fault)
 NodeGroups = tuple[tuple[NodeId, ...], ...]
+LinkEnds = tuple[frozenset[NodeId], frozenset[NodeId]]
 
 
 @dataclass(slots=True)
@@ -30,11 +31,12 @@ class Usage:
     ``is_injected`` marks a fault that was added during the run: by a SimPy process, or by a
     trigger that fires again, in which case ``is_repetition`` and ``first_repetition`` are set too.
 
-    Only the simulator knows the next four. ``receivers`` has the nodes that a network fault has
+    Only the simulator knows the next five. ``receivers`` has the nodes that a network fault has
     kept a message from, or has changed one for, each with the time at which that first happened.
     ``last_arrival_us`` is the latest time to which it has postponed a message or its copy.
     ``exposed`` are the nodes that a slowdown affects whenever they are up.
     ``late_timers`` were set on a clock that a drift had slowed, and were pending at its end.
+    ``link_ends`` are the nodes that the ``from`` and the ``to`` of a fault on links selected.
 
     ``is_unread`` marks damage to a disk that no restart has read.
 
@@ -59,6 +61,7 @@ class Usage:
     exposed: tuple[NodeId, ...] | None = field(default=None, repr=False, compare=False)
     is_unread: bool = field(default=False, repr=False, compare=False)
     late_timers: tuple[LateTimer, ...] = field(default=(), repr=False, compare=False)
+    link_ends: LinkEnds | None = field(default=None, repr=False, compare=False)
 
     def postpone(self, offset_us: int) -> None:
         """Count the fault's times from ``offset_us``."""

@@ -27,6 +27,8 @@ def generate(seed):
         "metrics": ["gossip"],
         "checks": [{"delivered-to-all": {"bound": duration(experiment.bound)}}],
     }
+    if seed % 6 == 5:
+        experiment.scenario["protocol"] = "tests.scenarios.checks.near_misses:DiscardsNews"
     return experiment
 
 
@@ -38,6 +40,8 @@ class GossipRun(Run):
         for one in observations(events, "Learned"):
             self.learned.setdefault(one.node, one.time)
         effects = [effect for event in events for effect in event.get("effects", ())]
+        calls = (event for event in events if event["kind"] == "operation")
+        self.acknowledged = next(((call["node"], call["t"]) for call in calls), None)
         messages = [effect["value"] for effect in effects if "send" in effect]
         self.messages = len(messages)
         self.updates = sum(RUMOR in message.get("rumors", ()) for message in messages)

@@ -46,7 +46,8 @@ def termination(run):
         deadline = max(run.stable_from, transaction.began) + BOUND
         may_block = run.experiment.may_block != "never" and transaction.coordinator in run.crashed
         takers = set(transaction.yes)
-        if not run.downtimes[transaction.coordinator]:  # or it may have no record of it
+        # A coordinator that was down at some time after the beginning may have no record of it.
+        if all(back <= transaction.began for _, back in run.downtimes[transaction.coordinator]):
             takers.add(transaction.coordinator)
         for node in takers.intersection(run.correct):
             # A crash may erase a decision that was not forced, which must then be learned again.

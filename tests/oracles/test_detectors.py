@@ -113,16 +113,24 @@ def strong_accuracy(run):
 # -- Time bounds throughout a run ----------------------------------------------------------------
 
 
-def network_faults(run):
+def network_faults(run, pair):
+    """Return the periods of the network faults on any path between the nodes of a pair."""
     faults = [fault for fault in run.felt_faults if fault.kind not in ("crash", "pause")]
+    experiment = run.experiment
+    if experiment.scenario["protocol"] == "heartbeat" and not experiment.is_routed:
+        faults = [fault for fault in faults if is_on_link(fault, pair)]
     return [(fault.start, fault.end or fault.start) for fault in faults]
+
+
+def is_on_link(fault, pair):
+    return fault.node in pair and (fault.kind != "one-way" or fault.other in pair)
 
 
 def disturbances(run, pair):
     """Return the periods in which a pair cannot be expected to communicate in time."""
     monitor, target = pair
     return [
-        *network_faults(run),
+        *network_faults(run, pair),
         *run.pauses[monitor],
         *run.pauses[target],
         *run.downtimes[monitor],
@@ -135,7 +143,9 @@ def unmonitored_crashes(run):
     for target in run.crashed:
         if run.correct and not run.correct_monitors(target):
             since = max(run.downtimes[target][-1][0], last_crash_of_a_monitor(run, target))
-            excuses = [(0, since), *network_faults(run)]
+            excuses = [(0, since)]
+            for pair in run.states:
+                excuses += network_faults(run, pair) if pair[1] == target else []
             instants = [until + bound for _, until in excuses]
             due = min(
                 time

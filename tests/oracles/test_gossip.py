@@ -26,11 +26,27 @@ def published(runs):
     return [run for run in runs if run.learned]
 
 
+def discarded_rumor(run):
+    """A rumor that nobody learns is due too, unless its source crashes before a calm bound ends."""
+    source, acknowledged = run.acknowledged
+    bound = run.experiment.bound
+    faults = [(fault.start, fault.end or fault.start) for fault in run.felt_faults]
+    calm_from = min(
+        time
+        for time in [acknowledged, *(end for _, end in faults if end > acknowledged)]
+        if not any(start < time + bound and time < end for start, end in faults)
+    )
+    if any(acknowledged <= crash < calm_from + bound for crash, _ in run.downtimes[source]):
+        return Finding()
+    deadline = max(run.stable_from, acknowledged) + bound
+    return Finding([deadline]) if deadline <= run.end else Finding(owed=1)
+
+
 def delivery(run):
     """Every correct node learns the rumor within the bound after it appears and the faults end."""
     finding = Finding()
     if not run.learned:
-        return finding
+        return discarded_rumor(run) if run.acknowledged and run.correct else finding
     source, published = next(iter(run.learned.items()))
     deadline = max(run.stable_from, published) + run.experiment.bound
     for node in run.correct:

@@ -45,7 +45,9 @@ HEARTBEATS["parameters"] = {"first_beat": "0s", "detectors": {"fixed": {"timeout
 
 def test_blocked_commit_names_the_coordinator_that_is_down():
     run = run_of(COMMIT, faults=CRASH, checks=NEVER_BLOCKS)
-    text = "n2 voted yes and waits for the coordinator n1, which has been down since 1.015s"
+    text = (
+        "n2 voted yes and has no outcome from the coordinator n1, which has been down since 1.015s"
+    )
     assert explain(run).causes == (Cause("waiting", "down", text, "n2", "n1", event=7),)
     assert explain(run).notes[0] == f"Cause: {text}"
     assert f"  Cause: {text}" in brief_report(run)

@@ -42,7 +42,7 @@ def test_a_wipe_that_a_restart_reads_gets_no_line():
 
 def test_a_campaign_gives_the_line_once_as_a_note():
     campaign = sb.campaign({**COMMIT, "faults": [POWER_LOSS]}, seeds=3, workers=1)
-    (note,) = campaign.summary["notes"]
+    (note,) = [note for note in campaign.summary["notes"] if "power_loss" in note]
     assert note.startswith("`power_loss` has no effect")
     assert campaign.summary["verdict"] == "ok"
     assert campaign.summary["warnings"] == []

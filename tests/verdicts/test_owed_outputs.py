@@ -42,10 +42,12 @@ def test_timely_detection_waits_for_a_suspicion_to_be_withdrawn():
 
 
 def test_memory_does_not_excuse_an_undetected_crash_for_ever():
-    faults = [{"at": "10s", "for": "1s", "partition": [["n1"]]}, {"at": "12s", "crash": "n3"}]
+    faults = [{"at": "10s", "for": "1s", "partition": [["n3"]]}, {"at": "12s", "crash": "n3"}]
     check = {"timely-detection": {"bound": "4s", "memory": "10s"}}
     assert verdict(faults, check) == "ok"
     assert verdict(faults, check, protocol=NeverSuspects) == "unknown"
+    faults[0]["partition"] = [["n1"]]  # this cannot have inflated n2's timeout for n3
+    assert verdict(faults, check, protocol=NeverSuspects) == "violated"
 
 
 @pytest.mark.moderate

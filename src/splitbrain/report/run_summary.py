@@ -260,14 +260,16 @@ def _describe_counts(result: Result) -> str:
 
 def _skipped(run: RunResult) -> Iterator[str]:
     """List the invariants that checks could not evaluate, grouped by what would enable them."""
-    if is_bundled(run.scenario):
-        return  # nothing for the reader to change; the JSON result still has them
+    # A bundled protocol leaves the reader nothing to change, and the JSON result still has these
+    # rules. But AC4 is skipped because of the scenario's faults.
+    shows_all = not is_bundled(run.scenario)
     # The ids of atomic commit's rules, such as AC1, say nothing without their texts.
     numbered = {rule.id: f"{rule.id} ({rule.text})" for rule in commit.OBLIGATIONS if rule.text}
     for name, result in run.checks:
         invariants_by_need: dict[str, list[str]] = {}
         for invariant, needs in result.skipped:
-            if not is_repetition(needs, result.why):
+            is_shown = shows_all or invariant == commit.AC4.id
+            if is_shown and not is_repetition(needs, result.why):
                 invariants_by_need.setdefault(needs, []).append(numbered.get(invariant, invariant))
         if invariants_by_need:
             yield from ("", f"not evaluated by {name} (see docs/contracts.md)")

@@ -40,7 +40,7 @@ BEGIN = at(100, "n1", Began("T", ("n2", "n3")))
 N2_YES = at(110, "n2", Voted("T", True))
 N3_YES = at(110, "n3", Voted("T", True))
 DECISION = at(200, "n1", Decided("T", True))
-WAITS = "n2 voted yes and waits for the coordinator n1, which"
+WAITS = "n2 voted yes and has no outcome from the coordinator n1, which"
 
 
 def send(ms, src, dst, message=None):
@@ -125,7 +125,9 @@ ASKS_N3 = send(350, "n2", "n3")
 def test_participant_that_has_asked_a_peer_is_blocked_only_if_that_is_in_doubt(
     steps, faults, awaited
 ):
-    expected = f"Cause: n2 voted yes and waits for {awaited}, which has been down since 0.300s"
+    expected = (
+        f"Cause: n2 voted yes and has no outcome from {awaited}, which has been down since 0.300s"
+    )
     assert undecided(N2_YES, *steps, faults=faults) == ([expected] if awaited else [])
 
 

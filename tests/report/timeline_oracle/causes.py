@@ -216,7 +216,8 @@ def check_cause(run, whole, text, tx=None, timeout_us=None, invoked_us=None):
 
     ``whole`` is the run until its end.
     """
-    pattern = r"(\w+) voted yes and waits for (?:(.*) \(in doubt too\) or )?the coordinator (\w+)"
+    awaited = r"(?:(.*) \(in doubt too\) or )?the coordinator (\w+)"
+    pattern = rf"(\w+) voted yes and has no outcome from {awaited}"
     if match := re.match(f"{pattern}(.*)", text):
         node, others, peer, rest = match.groups()
         others = nodes(others) if others else set()

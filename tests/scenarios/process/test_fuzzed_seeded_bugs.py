@@ -36,7 +36,7 @@ SEEDS = {
     "fuzz-raft": (14, 42, 55, 59, 93, 94, 117, 120, 138, 167, 171, 172),
     "fuzz-rumor": (13, 23, 60, 89, 93, 101, 102, 139, 174, 189),
     "fuzz-swim": (89, 93, 117, 138, 160, 162, 167, 174),
-    "fuzz-two-phase-commit": (40, 60, 93, 138, 139),
+    "fuzz-two-phase-commit": (12, 40, 60, 93, 138, 139),
 }
 FILES = {name: read_raw(name) for name in groups()["hunts"] if name.startswith("fuzz-")}
 CASES = [(name, bug) for name, raw in FILES.items() for bug in seeded_bugs_for(raw["protocol"])]

@@ -136,7 +136,7 @@ def _wait_for_decision(past: Past, node: str, transaction: commit.Transaction) -
     return Wait(
         node=node,
         peer=coordinator,
-        text=f"{node} voted yes and waits for {awaited}",
+        text=f"{node} voted yes and has no outcome from {awaited}",
         since_us=transaction.began_us,
         answerable_us=transaction.decided_us(coordinator),
         occasion="its decision",
