@@ -19,6 +19,7 @@ from splitbrain.protocols.clients.messages import NOT_LEADER
 from splitbrain.protocols.consensus.raft.admin import TakeSnapshot, TransferLeadership
 from splitbrain.protocols.consensus.raft.configuration import AddLearner, AddVoter, Remove
 from splitbrain.protocols.consensus.raft.membership import ChangeMembership
+from splitbrain.protocols.standing import computed_fields, peek
 from splitbrain.protocols.values import Log, Map
 
 Code = grpc.StatusCode
@@ -37,7 +38,9 @@ class AdminService(AdminServicer):
             await context.abort(
                 Code.UNAVAILABLE, f"node {node.config.id} has failed and cannot report its status"
             )
-        fields = node.host.fields()
+        process = node.host.process
+        computed = {name: peek(process, name) for name in computed_fields(type(process))}
+        fields = {**node.host.fields(), **computed}
         return pb.StatusResponse(
             node=node.config.id,
             cluster=node.config.cluster,

@@ -24,6 +24,7 @@ from splitbrain.scenarios.checks.failed_operations import with_failures
 from splitbrain.scenarios.checks.leadership import ROLE_MONITOR, RoleMonitor
 from splitbrain.scenarios.checks.rumor_traffic import RUMOR_TRAFFIC, RumorTraffic
 from splitbrain.scenarios.checks.search_budget import DEFERRAL, Deferral
+from splitbrain.scenarios.checks.standings import STANDING_MONITOR, StandingMonitor
 from splitbrain.scenarios.checks.user_functions import RunFunction
 from splitbrain.scenarios.process.plugins import Registry
 from splitbrain.sim.check.evidence import Evidence
@@ -64,6 +65,8 @@ def attach(cluster: Cluster, scenario: Scenario) -> dict[str, Any]:
     is_described = cluster.recorder is not None or scenario.takes_measures
     if (is_measured or is_described) and not is_bundled(scenario):
         monitors[ROLE_MONITOR] = RoleMonitor(cluster, optional=not is_measured)
+    if cluster.recorder is not None and not is_bundled(scenario):
+        monitors[STANDING_MONITOR] = StandingMonitor(cluster)
     if "gossip" in scenario.metrics:
         monitors[RUMOR_TRAFFIC] = RumorTraffic(cluster)
     if BANDWIDTH in scenario.metrics:

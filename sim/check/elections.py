@@ -15,7 +15,9 @@ from dataclasses import dataclass
 from itertools import pairwise
 from typing import Any, NamedTuple
 
-from splitbrain.protocols.contract import field_of, kind_of
+from splitbrain.protocols.contract import kind_of
+from splitbrain.protocols.standing import TERM_FIELDS as TERM_FIELDS
+from splitbrain.protocols.standing import find_term
 from splitbrain.sim.check.stream import STOPS
 from splitbrain.sim.check.suspicion_timeline import Span
 
@@ -29,7 +31,6 @@ Lifecycle = tuple[int, str, str]
 
 BECAME = "BecameLeader"
 STEPPED = "SteppedDown"
-TERM_FIELDS = ("current_term", "term", "ballot", "view")
 # The node events that end a tenure, and the word for each in `Leadership.ended`.
 _GONE = {"crash": "crashed", "leave": "left"}
 
@@ -147,13 +148,8 @@ class Elections:
 
 def term_or_ballot_of(holder: object) -> int:
     """Return the term, ballot number or view of a process or observation, or 0 if it has none."""
-    for name in TERM_FIELDS:
-        value = field_of(holder, name)
-        # A ballot is a tuple that begins with its number.
-        number = value[0] if isinstance(value, tuple) and value else value
-        if type(number) is int:
-            return number
-    return 0
+    term = find_term(holder)
+    return 0 if term is None else term.number
 
 
 def extract_leader_events(observations: Iterable[tuple[int, str, Any, int]]) -> list[LeaderEvent]:

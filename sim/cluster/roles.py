@@ -1,22 +1,15 @@
-"""Reads a process's role, for fault targets, workloads, checks and metrics."""
+"""Finds the nodes that have a role, for fault targets, workloads, checks and metrics."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
-from enum import Enum
 from typing import TYPE_CHECKING, NamedTuple
 
+from splitbrain.protocols.standing import role_of as role_of
 from splitbrain.protocols.values import NodeId
 
 if TYPE_CHECKING:
     from splitbrain.sim.cluster import Cluster
-
-
-def role_of(process: object) -> str | None:
-    """Return the field ``role`` in lower case, or None unless it is an enum member or a string."""
-    role = getattr(process, "role", None)
-    name = role.name if isinstance(role, Enum) else role
-    return name.lower() if isinstance(name, str) else None
 
 
 class LeaderLine(NamedTuple):

@@ -12,6 +12,7 @@ from statistics import median
 import pytest
 from click.testing import CliRunner
 
+import splitbrain as sb
 from splitbrain import run
 from splitbrain.classroom.live.playgrounds import PLAYGROUNDS
 from splitbrain.classroom.live.session import Session
@@ -27,6 +28,7 @@ from tests.browser.picture import READ_PICTURE, deliveries, events_of, show
 from tests.browser.teacher import Teacher, playing
 from tests.compat.tools.classroom import serve
 from tests.tiers import long_except
+from tests.views import rotating_leader
 
 pytestmark = pytest.mark.slow
 
@@ -376,3 +378,39 @@ def test_playground_folder_of_0_5_opens_where_it_was_left(browser, tmp_path, mon
         drawn(page)
         assert "crashed" in Teacher(page).sees("n2")
         page.close()
+
+
+def test_a_role_that_is_a_property_opens_the_picture_in_the_protocols_own_words(open_page):
+    result = run_scenario(rotating_leader.scenario(rotating_leader.WithProperties), 1)
+    page = show(open_page, result)
+    labels = page.evaluate(READ_PICTURE, 1_000_000)["nodes"]
+    assert "leader" in labels["n2"]
+    assert "view 1" in labels["n2"]
+    assert "crashed" in labels["n1"]
+    assert page.inner_text(".state h2") == "Roles"
+
+
+@sb.observation
+class Suspect:
+    peer: str
+
+
+@sb.process
+class Doubter:
+    members: tuple[str, ...]
+    table: sb.Map[str, bool] = sb.volatile(sb.Map())
+
+    def on_start(self, ctx):
+        self.table = sb.Map(dict.fromkeys(self.members, True))
+        ctx.observe(Suspect("n2"))
+
+
+def test_only_the_bundled_detectors_table_is_said_to_hold_counters(open_page):
+    def panel_of(protocol):
+        faults = [{"at": "1s", "crash": "n2"}]
+        scenario = sb.load({}, protocol=protocol, nodes=3, faults=faults, duration="30s")
+        return show(open_page, run_scenario(scenario, 1)).inner_text(".state")
+
+    assert "counter" in panel_of("gossip-heartbeat")
+    assert "The table of" in (own := panel_of(Doubter))
+    assert "counter" not in own

@@ -66,6 +66,17 @@ async def test_failed_node_rejects_status_requests(tmp_path: Path) -> None:
     await node.stop()
 
 
+async def test_status_has_a_role_and_a_term_that_are_properties(tmp_path: Path) -> None:
+    """A scenario's ``crash: leader`` finds its target there."""
+    process = "tests.views.rotating_leader:WithProperties"
+    node = Node(NodeConfig("n1", tmp_path / "n1", "127.0.0.1:0", {}, process=process))
+    await node.start()
+    async with service(node.address, AdminStub) as admin:
+        status = await admin.Status(admin_pb2.StatusRequest(), timeout=10)
+    await node.stop()
+    assert (status.state["role"], status.state["view"]) == ("leader", "0")
+
+
 @pytest.mark.slow
 async def test_sigterm_transfers_leadership_and_exits_with_0(cluster: LocalCluster) -> None:
     leader = await leader_of(cluster)

@@ -105,6 +105,7 @@ def tenure_facts(record: RunRecord) -> Iterator[Fact]:
             record.states.roles,
             undone_step_downs=undone,
             shows_step_downs=shows_step_downs,
+            term_word=record.term_word,
         )
 
 
@@ -114,6 +115,7 @@ def leader_facts(
     *,
     undone_step_downs: Mapping[str, Sequence[int]] | None = None,
     shows_step_downs: bool = True,
+    term_word: str = "term",
 ) -> Iterator[Fact]:
     """Yield each election, with any node that still considers itself leader, and each step-down.
 
@@ -122,6 +124,7 @@ def leader_facts(
         roles: The changes of role, which tell why a leader stepped down.
         undone_step_downs: When each node stepped down in steps that a crash undid, in order.
         shows_step_downs: False if a leader may have stepped down unseen.
+        term_word: What the protocol calls a term.
     """
     starts = {(tenure.node, tenure.from_us) for tenure in tenures}
     demotions: dict[tuple[str, int], RoleChange] = {}
@@ -132,9 +135,9 @@ def leader_facts(
     for tenure in tenures:
         nodes = (tenure.node,)
         rivals = [rival for rival in rivals if rival.to_us > tenure.from_us]
-        text = _leads(tenure)
+        text = _leads(tenure, term_word)
         if newer := [rival for rival in rivals if rival.term > tenure.term]:
-            text = f"{tenure.node} thinks it leads, but {_leads(newer[-1])}"
+            text = f"{tenure.node} thinks it leads, but {_leads(newer[-1], term_word)}"
         elif shows_step_downs or tenure.term:  # otherwise nothing suggests that tenures overlap
             text += _describe_rivals(rivals, tenure.from_us, undone_step_downs or {})
         rivals.append(tenure)
@@ -143,14 +146,16 @@ def leader_facts(
         )
         is_renewed = tenure.to_us > tenure.from_us and (tenure.node, tenure.to_us) in starts
         if tenure.ended == "stepped down" and not is_renewed:
-            text = _describe_step_down(tenure, demotions.get((tenure.node, tenure.to_us)))
+            text = _describe_step_down(
+                tenure, demotions.get((tenure.node, tenure.to_us)), term_word
+            )
             yield Fact(tenure.to_us, "leader", _describe_leaders, nodes, text, key=tenure.to_us)
 
 
-def _describe_step_down(tenure: Leadership, demotion: RoleChange | None) -> str:
+def _describe_step_down(tenure: Leadership, demotion: RoleChange | None, term_word: str) -> str:
     text = f"{tenure.node} steps down"
     if demotion and demotion.src and demotion.term > tenure.term > 0:
-        text += f" on seeing term {demotion.term} from {demotion.src}"
+        text += f" on seeing {term_word} {demotion.term} from {demotion.src}"
     elif demotion and demotion.timer == _CHECK_QUORUM_TIMER:
         text += ", having heard from no majority (CheckQuorum)"
     return text
@@ -178,8 +183,9 @@ def _describe_rivals(
     return text
 
 
-def _leads(tenure: Leadership) -> str:
-    return f"{tenure.node} leads term {tenure.term}" if tenure.term else f"{tenure.node} leads"
+def _leads(tenure: Leadership, term_word: str) -> str:
+    text = f"{tenure.node} leads"
+    return f"{text} {term_word} {tenure.term}" if tenure.term else text
 
 
 def _describe_leaders(facts: Sequence[Fact]) -> str:

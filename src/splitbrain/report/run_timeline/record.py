@@ -26,6 +26,7 @@ from splitbrain.scenarios.checks.checker_inputs import boot_times, is_bundled
 from splitbrain.scenarios.checks.convergence import compared_field, sharded_field
 from splitbrain.scenarios.checks.leadership import ROLE_MONITOR
 from splitbrain.scenarios.checks.run_facts import facts_of
+from splitbrain.scenarios.checks.standings import STANDING_MONITOR, StandingChange, term_word_of
 from splitbrain.scenarios.runs.initial_states import initial_states
 from splitbrain.sim import reasons
 from splitbrain.sim.check.convergence import Convergence, ReplicaTrace
@@ -89,6 +90,8 @@ class Untraced(msgspec.Struct, omit_defaults=True):
         is_cut_short: Whether the run stopped before its planned end, as at an exception.
         commit_points: When each commit that waited for an fsync became durable, as (step, µs).
         sharded_field: The field of a sharded store, if a check found that its replicas agree.
+        standings: The changes of role, term and leader at the nodes where one is a property.
+        term_word: What a user's protocol calls its term, such as ``view``; empty if unknown.
     """
 
     startup_us: int = 0
@@ -105,6 +108,8 @@ class Untraced(msgspec.Struct, omit_defaults=True):
     is_cut_short: bool = False
     commit_points: list[tuple[int, int]] = []
     sharded_field: str = ""
+    standings: list[StandingChange] = []
+    term_word: str = ""
 
 
 @dataclass
@@ -197,6 +202,11 @@ class RunRecord:
         """The name of each group's protocol."""
         names = [name for name, _ in self.untraced.groups]
         return names or [str(self.scenario.get("protocol", ":"))]
+
+    @property
+    def term_word(self) -> str:
+        """What to call the number of a leader's tenure."""
+        return self.untraced.term_word or "term"
 
     @cached_property
     def group_of(self) -> dict[str, int]:
@@ -329,6 +339,9 @@ def _collect_untraced(run: RunResult) -> Untraced:
         untraced.commands = dict(cluster.admin_nodes)
     if monitor := run.attached.get(ROLE_MONITOR):
         untraced.leaders = list(monitor.events)
+        untraced.term_word = term_word_of(cluster)
+    if monitor := run.attached.get(STANDING_MONITOR):
+        untraced.standings = list(monitor.changes)
     untraced.failed_writes = [usage.index for usage in run.usage if usage.has_failed_write]
     untraced.stalls = find_stalls(cluster)
     if cluster.recorder is None:

@@ -10,7 +10,7 @@ from typing import Any, NamedTuple, TypedDict
 
 import msgspec
 
-from splitbrain.sim.check.elections import TERM_FIELDS
+from splitbrain.protocols.standing import read_standing, read_term
 from splitbrain.sim.check.overwrites import (
     Commit,
     Removal,
@@ -282,8 +282,8 @@ class _Reader:
         """Note a change of role or term. ``cause`` is the step as the trace has it."""
         fields = self._replay.fields(node)
         is_up = UP_AFTER.get(step.kind, True)
-        role = fields.get("role") if is_up else ""
-        standing = _Standing(role.lower() if isinstance(role, str) else "", _term_of(fields))
+        role, term, _ = read_standing(fields.get)
+        standing = _Standing(role if role and is_up else "", term or 0)
         if step.id in self._undone_steps:
             if "role" in (step.delta or ()) and standing.role != "leader":
                 self.states.undone_step_downs.append((step.t, node))
@@ -464,13 +464,8 @@ def _message_carries(step: _Step, entry: Any) -> bool:
 
 
 def _term_of(fields: Mapping[str, Any]) -> int:
-    for name in TERM_FIELDS:
-        value = fields.get(name)
-        # A ballot is a list that begins with its number.
-        number = value[0] if isinstance(value, list) and value else value
-        if type(number) is int:
-            return number
-    return 0
+    term = read_term(fields.get)
+    return 0 if term is None else term.number
 
 
 def _entries_of(log: Any) -> tuple[int, list[Any]]:

@@ -163,4 +163,5 @@ def _label_terms(
                 continue
         place = {"xytext": (0 if fits else 3, -0.5), "ha": "center" if fits else "left"}
         colour = "white" if fits else ink()
-        annotate(axes, f"term {one.term}", (seconds(at), row), va="center", color=colour, **place)
+        label = f"{run.term_word} {one.term}"
+        annotate(axes, label, (seconds(at), row), va="center", color=colour, **place)

@@ -13,6 +13,7 @@ from typing import Any, NamedTuple
 
 import msgspec
 
+from splitbrain.protocols.standing import STANDING_FIELDS
 from splitbrain.report.run_timeline.narration import narrate
 from splitbrain.report.run_timeline.record import RunRecord, record_trace
 from splitbrain.sim.cluster.recorder import encode_json
@@ -20,7 +21,6 @@ from splitbrain.views.shown_facts import shown_facts
 from splitbrain.views.viewer.event_columns import CHANGES, OBSERVES, REPLIES, Line
 from splitbrain.views.viewer.guarantees import Guarantees
 from splitbrain.views.viewer.in_flight_messages import InFlightTracker
-from splitbrain.views.viewer.leaders import TERMS
 from splitbrain.views.viewer.page_data import PageData, TraceScan, page_data
 from splitbrain.views.viewer.page_versions import Chunk, Layout, PageVersion
 from splitbrain.views.viewer.run_loading import Source
@@ -32,9 +32,7 @@ CHECKPOINT_EVENTS = 1024
 """The distance between the points at which a scan can resume."""
 MAX_VERSIONS = 256
 """How many versions a page can lag behind before it has to load everything."""
-FOLLOWED_FIELDS = frozenset(
-    {"role", "leader", *TERMS, "log", "raft_log", "commit_index", "voted_for"}
-)
+FOLLOWED_FIELDS = frozenset({*STANDING_FIELDS, "log", "raft_log", "commit_index", "voted_for"})
 """The state fields that the narration and `LeaderTracker` read."""
 _ROUTINE_KINDS = frozenset({"message", "timer", "drop"})
 _SUMMARY_CHUNK_BYTES = 2048

@@ -1,20 +1,19 @@
 """Tracks each node's role, term (or ballot or view) and believed leader through a trace.
 
-The recognized state fields are ``role``, ``leader``, and one of ``current_term``, ``term``,
-``ballot`` and ``view``. A ballot such as ``(5, "n2")`` implies that n2 is the leader.
+`splitbrain.protocols.standing` says which fields these are.
 """
 
 from __future__ import annotations
 
-from collections.abc import Container, Mapping
+from collections.abc import Container, Iterable, Mapping, Sequence
 from typing import Any
 
 import msgspec
 
+from splitbrain.protocols.standing import STANDING_FIELDS, read_standing
 from splitbrain.sim.trace.replay import UP_AFTER, StateReplay
 from splitbrain.views.viewer.event_columns import LeaderDelta, Line
 
-TERMS = ("current_term", "term", "ballot", "view")
 View = tuple[str | None, int | None, str | None]
 """One node's view of leadership: (role, term, leader)."""
 Change = tuple[int, str, str | None, int | None, str | None]
@@ -44,14 +43,7 @@ class LeaderTracker:
 
     def changes_without(self, undone_steps: Container[int]) -> list[Change]:
         """Return the changes, except those of the steps that a crash undid."""
-        changes = list(self._before.values())
-        shown = {change[1]: change[2:] for change in changes}
-        for change in self._changes:
-            number, node, view = change[0], change[1], change[2:]
-            if number not in undone_steps and view != shown.get(node, _NO_VIEW):
-                shown[node] = view
-                changes.append(change)
-        return changes
+        return _without_repetitions(self._before.values(), self._changes, undone_steps)
 
     def add(self, event: Line, number: int) -> None:
         """Update the node's role, term and leader from the next trace event."""
@@ -62,7 +54,7 @@ class LeaderTracker:
         self._initial_states.setdefault(node, {"fields": {}, "durable": ()})
         changes = {
             name: msgspec.json.decode(change)
-            for name in ("role", "leader", *TERMS)
+            for name in STANDING_FIELDS
             if (change := getattr(delta, name, None))
         }
         self._replay.apply({"node": node, "kind": event.kind, "delta": changes})
@@ -70,7 +62,7 @@ class LeaderTracker:
         self._record(node, number, if_changed=event.kind not in UP_AFTER)
 
     def _record(self, node: str, number: int, *, if_changed: bool = True) -> None:
-        view = _view(self._replay.fields(node))
+        view = read_standing(self._replay.fields(node).get)
         if view != self._views.get(node, _NO_VIEW) or (node in self._views and not if_changed):
             self._views[node] = view
             if number < 0:
@@ -79,14 +71,38 @@ class LeaderTracker:
                 self._changes.append((number, node, *view))
 
 
-def _view(fields: Mapping[str, Any]) -> View:
-    role, leader = fields.get("role"), fields.get("leader")
-    term = next((fields[name] for name in TERMS if name in fields), None)
-    if isinstance(term, list) and len(term) == 2 and type(term[0]) is int:
-        term, owner = term
-        leader = leader or owner or None
-    return (
-        role.lower() if isinstance(role, str) else None,
-        term if type(term) is int else None,
-        leader if isinstance(leader, str) else None,
-    )
+def _without_repetitions(
+    before: Iterable[Change], later: Iterable[Change], undone_steps: Container[int]
+) -> list[Change]:
+    changes = list(before)
+    shown = {change[1]: change[2:] for change in changes}
+    for change in later:
+        number, node, view = change[0], change[1], change[2:]
+        if number not in undone_steps and view != shown.get(node, _NO_VIEW):
+            shown[node] = view
+            changes.append(change)
+    return changes
+
+
+def with_computed_standings(
+    traced: Sequence[Change], computed: Sequence[Change], events: range, undone: Container[int]
+) -> list[Change]:
+    """Replace the ``traced`` changes of the nodes whose role, term or leader is a property.
+
+    Args:
+        traced: What a `LeaderTracker` has found, by the position of the event on the page.
+        computed: What the run has recorded about those nodes, by event id.
+        events: The ids of the page's events.
+        undone: The ids of the steps to leave out.
+    """
+    before: dict[str, Change] = {}
+    shown: list[Change] = []
+    for event, node, role, term, leader in computed:
+        if event < events.start and event not in undone:
+            before[node] = (-1, node, role, term, leader)
+        elif event in events and event not in undone:
+            shown.append((event - events.start, node, role, term, leader))
+    nodes = {change[1] for change in computed}
+    others = [change for change in traced if change[1] not in nodes]
+    changes = [*others, *_without_repetitions(before.values(), shown, ())]
+    return sorted(changes, key=lambda change: change[0])

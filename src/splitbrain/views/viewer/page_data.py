@@ -8,7 +8,7 @@ from __future__ import annotations
 import base64
 import gzip
 import zlib
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass
 from itertools import chain
 from typing import Any
@@ -32,7 +32,7 @@ from splitbrain.views.viewer.guarantees import guarantees_data
 from splitbrain.views.viewer.in_flight_messages import InFlightTracker
 from splitbrain.views.viewer.initial_state import StateReplayer, build_initial_states
 from splitbrain.views.viewer.lane_states import lane_states
-from splitbrain.views.viewer.leaders import LeaderTracker
+from splitbrain.views.viewer.leaders import Change, LeaderTracker, with_computed_standings
 from splitbrain.views.viewer.linearization import linearization_data
 from splitbrain.views.viewer.network import network_data
 from splitbrain.views.viewer.operations_and_faults import OperationAndFaultCollector
@@ -239,6 +239,12 @@ class TraceScan:
         timeline = current_timeline(record, self.source.result)
         return {"narration": narrate(record), "timeline": timeline.to_json()}
 
+    def _leader_changes(self, record: RunRecord, undone_steps: Collection[int]) -> list[Change]:
+        first = self.part.first
+        traced = self._leaders.changes_without({event - first for event in undone_steps})
+        events = range(first, first + len(self.columns.t))
+        return with_computed_standings(traced, record.untraced.standings, events, undone_steps)
+
     def about(self, *, check_history: bool) -> dict[str, Any]:
         """Return the run's metadata and summaries as JSON-compatible values."""
         part, columns, collector = self.part, self.columns, self._collector
@@ -268,8 +274,9 @@ class TraceScan:
             "subject": subject_data(self.header, self.initial_states, operations),
             "network": network_data(self.header),
             "before": self._past.nodes if part.first else None,
-            "leaders": self._leaders.changes_without({n - part.first for n in undone_steps}),
-            "leaders_in_memory": self._leaders.changes if undone_steps else None,
+            "leaders": self._leader_changes(record, undone_steps),
+            "leaders_in_memory": self._leader_changes(record, ()) if undone_steps else None,
+            "term_word": record.untraced.term_word,
             "faults": collector.faults,
             "flying": self._in_flight.messages(part.first),
             "history": operations,

@@ -175,6 +175,9 @@ const accrual = ({ level, threshold }) => ({
 
 // -- a gossip table -----------------------------------------------------------------------------
 
+/** Only the bundled protocol is known to count heartbeats in its `table`. */
+const countsHeartbeats = () => sb.playground.setting('protocol') === 'gossip-heartbeat';
+
 /** Returns the field `table`, a Map or pairs, as a Map. */
 const tableOf = ({ table }) => new Map(Array.isArray(table) ? table.filter(Array.isArray) : Object.entries(table ?? {}));
 
@@ -197,7 +200,7 @@ const lastChange = (name, member) => {
 
 /** Returns an entry's [count, remark]. A node with a `generation` keeps (generation, heartbeats), and counts anew after a restart. */
 const counterWords = (entry) => {
-  const hasGenerations = nodes().some((name) => 'generation' in sb.viewParts.fields(name));
+  const hasGenerations = countsHeartbeats() && nodes().some((name) => 'generation' in sb.viewParts.fields(name));
   if (!hasGenerations || entry?.length !== 2 || !entry.every?.(Number.isInteger)) return [sb.short(entry, 16), null];
   const [generation, heartbeats] = entry;
   return [String(heartbeats), generation > 1 ? `generation ${generation}` : null];
@@ -224,12 +227,12 @@ const tableRow = (member) => {
 
 const gossipTable = (levels) => ({
   get title() { return [`The table of ${observer()}`, stoppage(observer())].filter(Boolean).join(', '); },
-  note: 'A counter that rises is a heartbeat, whoever relays it.',
-  suggestion: 'Crash a node, and watch its counter stand still.',
+  note: countsHeartbeats() ? 'A counter that rises is a heartbeat, whoever relays it.' : "Each row is a member's entry in the field table.",
+  suggestion: `Crash a node, and watch its ${countsHeartbeats() ? 'counter stand still' : 'entry'}.`,
   message: tableFields,
   choices: (name) => [name !== observer() && ['Show its table', () => observe(name)]],
   node: (name) => observedNode(name, levels?.level),
-  state: () => grid(['counter', 'last rose', 'opinion'], nodes().filter((name) => name !== observer()).map((member) => [member, tableRow(member)])),
+  state: () => grid([...(countsHeartbeats() ? ['counter', 'last rose'] : ['entry', 'last changed']), 'opinion'], nodes().filter((name) => name !== observer()).map((member) => [member, tableRow(member)])),
 });
 
 /** Returns whether the nodes have a field `table` with an entry for each member, and not some other table. */

@@ -26,7 +26,7 @@ const electionTimer = (name) => {
   return electionTimers().size ? nextTimer(name, electionTimers()) : sb.timers(name, sb.cursor)[0];
 };
 
-const termOf = (name) => fields(name).current_term ?? fields(name).term;
+const termOf = (name) => fields(name).current_term ?? fields(name).term ?? roleOf(name).term;
 const votersOf = (candidate) => servers().filter((name) => fields(name).voted_for === candidate && termOf(name) === termOf(candidate));
 
 /** The event at which each term got its first leader. */
@@ -57,7 +57,7 @@ const voteBadge = (name, { role, term }) => {
 const node = (name) => {
   if (!servers().includes(name)) return { lines: [] };
   const { role, term } = roleOf(name);
-  const lines = [role?.replace('_', '-'), term !== null && `term ${term}`];
+  const lines = [role?.replace('_', '-'), term !== null && `${sb.termWord()} ${term}`];
   const color = role === 'leader' ? termTone(term) : isCandidate(role) ? 'crash' : null;
   return { lines, tone: color, badge: voteBadge(name, { role, term }), badgeTone: role === 'candidate' ? 'ink' : 'muted' };
 };
@@ -83,7 +83,7 @@ const request = (name) => {
 /** Says why a node is down. A real one may also be starting, or have been removed. */
 const absence = (name) => sb.playground.cluster()?.words(name, ['crashed'], false)[0] ?? 'crashed';
 
-const roles = () => grid(['role', 'term'], servers().map((name) => {
+const roles = () => grid(['role', sb.termWord()], servers().map((name) => {
   const { role, term, up } = roleOf(name);
   const color = node(name).tone;
   return [name, [cell(color ? 'solid' : '', color ?? 'ink', up ? role : absence(name)), cell('', 'ink', term)]];
@@ -184,7 +184,7 @@ const logs = () => {
 
 // -- colours of terms ---------------------------------------------------------------------------
 
-const hasLogs = perRun(() => sb.logNames().some(sb.isRaftLog));
+const hasLogs = perRun(() => sb.termWord() === 'term' && sb.logNames().some(sb.isRaftLog)); // other protocols' entries need not have terms
 const termNumber = (term) => Math.abs(Math.trunc(Number(term))) || 0;
 
 /** Returns the terms that are drawn in colour: those of the leaders, and of the entries on screen. */
@@ -254,7 +254,9 @@ sb.views.raft = () => {
   // A `ballot` or a `view` also counts as a term elsewhere, but Paxos and PBFT have other panels.
   const hasTerm = ([event, name, role]) => role && ['current_term', 'term'].some((field) => field in (sb.state(name, event) ?? sb.run.beginnings[name]?.fields ?? {}));
   const named = sb.run.leaders.find(([, , role, term]) => role && term !== null);
-  if (!named || !hasTerm(named)) return undefined;
+  // A user's protocol may give its term any name, or compute it. It gets this view if no other one fits.
+  const hasOwnTerm = () => sb.run.term_word && !sb.run.subject && !['commit', 'detector', 'gossip'].some((family) => sb.views[family]());
+  if (!named || !(hasTerm(named) || hasOwnTerm())) return undefined;
   return {
     title: hasLogs() ? 'Logs' : 'Roles',
     get note() {

@@ -9,7 +9,7 @@ sb.on('load', () => {
 const kind = () => sb.run?.subject?.kind;
 
 /** The protocol's words for a term and for a role. */
-sb.termWord = () => (kind() === 'pbft' ? 'view' : 'term');
+sb.termWord = () => sb.run?.term_word || (kind() === 'pbft' ? 'view' : 'term');
 sb.roleWord = (role) => (kind() === 'pbft' && { leader: 'primary', follower: 'backup', candidate: 'changing view' }[role]) || role;
 
 /** All objects nested in `data`, including itself, that satisfy `test`. */
