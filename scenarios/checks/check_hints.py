@@ -39,6 +39,13 @@ _TOPICS = {
 _RULE_CHECKS = {"election-safety": "one-leader-per-term"}
 # In a commit protocol, a name with one of these words asks whether every node decides.
 _TERMINATION = re.compile("terminat|block|decide|doubt|liveness|stuck")
+# What to propose in place of `auto`: what most protocols of a family promise. That excludes
+# perfect accuracy and particular orders of delivery, which a correct protocol may well lack.
+_USUAL_CHECKS = (
+    *("eventually-perfect", "delivered-to-all", "reliable-broadcast", "agreement"),
+    *("mutual-exclusion", "atomic-commit", "replicated-log", "linearizable"),
+    *("eventual-leader", "progress"),
+)
 _EXAMPLE_BOUND = "3s"
 _STEM_LENGTH = 6  # enough to match "delivery" with "delivered", and "atomicity" with "atomic"
 
@@ -135,7 +142,15 @@ class CheckHints:
                 "that check beside it, as in `checks: [auto, {NAME: {bound: 3s}}]`"
             )
         names = ", ".join(core.name for core in CORE_PROTOCOLS)
-        return f"auto knows the guarantees of the core protocols only ({names}), so list the checks"
+        why = f"auto knows the guarantees of the core protocols only ({names}), so list the checks"
+        usual = [name for name in _USUAL_CHECKS if name in self._specific]
+        if not usual or self._is_bundled:  # a bundled protocol's scenarios show what it promises
+            return why
+        entries = [
+            {name: {"bound": _EXAMPLE_BOUND}} if _needs_bound(name) else name for name in usual
+        ]
+        example = f"{why} that yours promises, such as `checks: {format_flow(entries)}`"
+        return f"{example}, with your own time bounds" if entries != usual else example
 
     @property
     def _auto_hint(self) -> str:
@@ -162,7 +177,7 @@ class CheckHints:
         similar = self._similar_checks(name)
         fitting = [check for check in similar if _takes(check, given)]
         question = f"did you mean {' or '.join(map(repr, fitting or similar))}?" if similar else ""
-        needs_bound = len(fitting) == 1 and CHECKS[fitting[0]].parameters.get("bound_us", 0) is None
+        needs_bound = len(fitting) == 1 and _needs_bound(fitting[0])
         if not fitting or not isinstance(given, Mapping) or not (given or needs_bound):
             return question
         lines = (_entry_hint(check, given, needs_bound) for check in fitting)
@@ -196,6 +211,10 @@ class CheckHints:
         return (with_rule or qualified or related or (own if len(own) == 1 and is_guess else []))[
             :3
         ]
+
+
+def _needs_bound(check: str) -> bool:
+    return CHECKS[check].parameters.get("bound_us", 0) is None
 
 
 def _takes(check: str, given: object) -> bool:

@@ -94,6 +94,20 @@ def test_only_a_core_protocol_is_offered_auto(checks):
     assert "`checks: auto`" not in problem_of("three-phase-commit", checks).hint
 
 
+@pytest.mark.parametrize(
+    ("protocol", "expected"),
+    [
+        (f"{__name__}:Locker", ["mutual-exclusion"]),
+        ("tests.views.rotating_leader:WithProperties", ["eventual-leader"]),
+    ],
+)
+def test_the_refusal_of_auto_gives_an_own_protocol_a_line_that_loads(protocol, expected):
+    (line,) = re.findall("`(checks: .*?)`", problem_of(protocol, "auto").hint)
+    pasted = read_yaml(line.encode()).value
+    scenario = from_value({"protocol": protocol, "nodes": 3, "duration": "9s", **pasted})
+    assert [check.id for check in scenario.checks] == expected
+
+
 def test_auto_is_refused_for_another_protocol_with_the_checks_that_apply():
     assert checks_in(problem_of("three-phase-commit", "auto").allowed) == COMMIT | WITH_PREDICATE
 
