@@ -14,6 +14,7 @@ from splitbrain.scenarios.process.core_protocols import GOSSIP_HEARTBEAT
 from splitbrain.scenarios.process.profiles import Profile, profile_of_kinds
 from splitbrain.scenarios.reading.scenario import read_scenario
 from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.sim.check.result import Unknown
 from splitbrain.sim.units import format_duration
 from splitbrain.sim.validation import FieldError, format_flow
 
@@ -42,7 +43,10 @@ def advice_for(run: RunResult) -> list[str]:
         return [f"protocol: {GOSSIP_HEARTBEAT.name}", *_gossip_detector_checks(detector)]
     if not _has_suitable_check(scenario, profile):
         return _auto_checks(scenario)
-    if not is_idle:
+    # A check that only waits for its deadline would gain nothing from any activity.
+    unknown = [result for _, result in run.checks if isinstance(result, Unknown)]
+    lacked_activity = any(result.vacuous or not result.due_us for result in unknown)
+    if not (is_idle and lacked_activity):
         return []
     sections = activity_for(scenario, profile, conditions_of(scenario))
     if needed := profile.missing_parameters(scenario.raw):

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from typing import Literal, NamedTuple
 
 from splitbrain._runtime.text import pluralize
-from splitbrain.scenarios.checks import recovers
+from splitbrain.scenarios.checks import recovers, tolerance
 from splitbrain.scenarios.checks.client_queues import answerable_calls
+from splitbrain.scenarios.checks.connectivity import lasting_records
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
 from splitbrain.scenarios.checks.histories import operations_of
 from splitbrain.scenarios.process.client_settings import ClientSettings
@@ -20,6 +21,7 @@ from splitbrain.scenarios.traffic.schedule import ClientLoops
 from splitbrain.sim.cluster import OperationRecord
 from splitbrain.sim.history.errors import HistoryError
 from splitbrain.sim.history.from_simulation import call_to_op_key_value
+from splitbrain.sim.node_lists import format_nodes
 from splitbrain.sim.programs.lifecycle import CannotRun
 from splitbrain.sim.units import format_duration
 
@@ -34,11 +36,49 @@ class _Subject(NamedTuple):
     text: str
 
 
-def recovery_notes(run: RunResult) -> tuple[str, ...]:
-    """Return the notes on a finished run. This may simulate it once more, without faults."""
+def recovery_notes(
+    run: RunResult, has_final_outage: Callable[[RunResult], bool]
+) -> tuple[str, ...]:
+    """Return the notes on a finished run. This may simulate it once more, without faults.
+
+    ``has_final_outage`` tells whether the run's timeline shows an outage that lasts until the end.
+    A run that holds always gets a note on that.
+    """
     has_finding = any(name == recovers.NAME and result != "ok" for name, result in run.checks)
-    if has_finding or run.verdict.verdict == "violated" or not recovers.is_enabled(run.scenario):
+    if has_finding or run.verdict.verdict == "violated":
         return ()
+    notes = _notes_on_calls(run) if recovers.is_enabled(run.scenario) else ()
+    if notes and recovers.recovery_of(run) is not None:
+        return notes
+    if run.passed and has_final_outage(run):
+        return (f"an outage lasts until the end of the run, but {_why_outage_is_allowed(run)}",)
+    if _has_unchecked_lasting_faults(run):
+        why = recovers.why_not_checked(run)
+        return (f"service under the faults that last was not checked, because {why}",)
+    return notes
+
+
+def _why_outage_is_allowed(run: RunResult) -> str:
+    recovery = recovers.recovery_of(run)
+    if recovery is None:
+        return f"service was not checked, because {recovers.why_not_checked(run)}"
+    if run.is_recovery_probed:
+        return "in a longer run it ends, or happens without the faults too"
+    if recovery.core is not None and recovery.core.stranded_clients:
+        clients = format_nodes(sorted(recovery.core.stranded_clients))
+        return f"no service is owed to {clients}, which cannot reach all servers that may lead"
+    return "`recovers` asks only that some client is served again, or too few calls failed to tell"
+
+
+def _has_unchecked_lasting_faults(run: RunResult) -> bool:
+    is_demanded = tolerance.listed_tolerance(run.scenario) != tolerance.NONE
+    if not (is_demanded and recovers.is_enabled(run.scenario)):
+        return False
+    has_lasting = any(record.acted for record in lasting_records(run))
+    return has_lasting and recovers.recovery_of(run) is None
+
+
+def _notes_on_calls(run: RunResult) -> tuple[str, ...]:
     since_us = _last_disturbance_us(run)
     if since_us is None:
         return ()
@@ -87,7 +127,10 @@ def _last_disturbance_us(run: RunResult) -> int | None:
 def _untested(run: RunResult, calls: Calls, since_us: int) -> Iterator[str]:
     """Say why a run in which nothing succeeded after ``since_us`` shows no recovery."""
     # An earlier call may have died with its server, so only the later ones count.
-    if later := [call for call in calls if call.invoked_us >= since_us]:
+    later = [call for call in calls if call.invoked_us >= since_us]
+    if any(map(has_succeeded, later)):  # at the very instant of the fault
+        return
+    if later:
         outcomes = recovers.describe_calls(run, later)
         yield f"recovery was not tested: no operation succeeded after the last fault ({outcomes})"
         return

@@ -34,8 +34,10 @@ from typing import TYPE_CHECKING, Any, Literal, NamedTuple, Protocol
 
 from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.checks import recovers
+from splitbrain.scenarios.checks.connectivity import is_steady_loss
 from splitbrain.scenarios.checks.registry import evaluate_checks
 from splitbrain.scenarios.checks.rerun_scope import scope_of
+from splitbrain.scenarios.checks.tolerance import default_bound_us
 from splitbrain.scenarios.checks.violation_kinds import error_as_violation, error_kind
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.result import RunResult
@@ -198,7 +200,8 @@ class RecoveryProbe:
         later = run.result()
         result.end_us, result.unstored = later.end_us, later.unstored
         # A SimPy process may have injected another fault.
-        is_healed = recovers.healed_at(later) == self._recovery.fault_end_us
+        healed_us = recovers.healed_at(replace(later, scenario=result.scenario))
+        is_healed = healed_us == self._recovery.fault_end_us
         self._is_valid = is_healed and not isinstance(self._error, CannotRun)
         if self._is_valid and result.end_us > self._start_us:
             self._check_history_again(result)
@@ -232,7 +235,8 @@ class RecoveryProbe:
         excused = [
             kind
             for kind in failing
-            if recovery.fails_as_badly(self._run_control(execute), result, kind)
+            if recovery.may_be_refused(result, kind)
+            and recovery.fails_as_badly(self._run_control(execute), result, kind)
         ]
         failing = [kind for kind in failing if kind not in excused]
         result.is_recovery_probed = self._until_us > self._start_us
@@ -246,8 +250,9 @@ class RecoveryProbe:
                 return result
         if self._is_for_relapse and not failing:  # keep the result for the initial recovery
             return result
-        if is_implicit and not failing:  # a check that the scenario does not list passes silently
-            recovers.set_result(result, None)
+        if is_implicit and not failing:  # a check that is not listed mostly passes silently
+            is_served = not excused and self._error is None
+            recovers.set_result(result, recovery.implicit_pass(result) if is_served else None)
         else:
             recovers.set_result(result, recovery.verdict(result, failing, excused))
         return result
@@ -286,7 +291,7 @@ class RecoveryProbe:
         """Give the other checks the extension that they would get without a short bound."""
         first = self._first
         recovers_result = dict(first.checks)[recovers.NAME]
-        default = replace(self._recovery, bound_us=recovers.default_bound_us(first.scenario))
+        default = replace(self._recovery, bound_us=default_bound_us(first.scenario))
         if first.passed or recovers_result.verdict != "ok":
             return first
         owed = default.owed_types(first)
@@ -321,8 +326,12 @@ class RecoveryProbe:
 
     def _run_control(self, execute: Execute) -> RunResult:
         """Run the probe without the faults."""
+        # A system that tolerates faults that last must also tolerate a steady loss.
+        is_lossless = self._recovery.core is not None
 
         def body(run: Simulation) -> RunResult:
+            if is_lossless:
+                run.cluster.network.stop_losing_messages()
             try:
                 self._advance(run)
             except RunError as error:
@@ -332,6 +341,8 @@ class RecoveryProbe:
 
         if self._control is None:
             bare, lasting = without_faults(self._first)
+            if is_lossless:
+                lasting = Plan(tuple(fault for fault in lasting if not is_steady_loss(fault)))
             with silence():
                 self._control = execute(body, bare=bare, faults=lasting)
         return self._control

@@ -11,7 +11,7 @@ stay. ``docs/compatibility.md`` describes each case:
 
 * ``converged`` and ``jobs``: `Release.allows_for_unfinished_work`, `Release.allows_for_spreading`
 * ``recovers``: `Release.extends_runs`, `Release.judges_end_of_recovery`,
-  `Release.recovers_from_actual_end`
+  `Release.recovers_from_actual_end`, `Release.demands_service`
 * ``progress``: `Release.checks_retries_only_if_generated`
 * ``raft-logs``: `Release.places_restarted_lists`
 * every check with a deadline: `Release.ends_all_losses`

@@ -46,6 +46,7 @@ from splitbrain.scenarios.checks.ordering import check_snapshots
 from splitbrain.scenarios.checks.own_liveness import check_eventually_always, check_finally
 from splitbrain.scenarios.checks.progress import check_progress
 from splitbrain.scenarios.checks.rumors import check_delivery
+from splitbrain.scenarios.checks.tolerance import parse_tolerance
 from splitbrain.scenarios.checks.watched_logs import check_watched_logs
 from splitbrain.scenarios.process.class_loading import invariant_of
 from splitbrain.sim.check import (
@@ -280,10 +281,10 @@ BUNDLED_CHECKS: dict[str, Check] = {
         Check(
             recovers.NAME,
             "each type of operation succeeds again after the last fault",
-            {"bound_us": 0},
+            recovers.PARAMETERS,
             recovers.check_recovers,
             obligations=recovers.OBLIGATIONS,
-            parsers={"bound_us": recovers.parse_bound},
+            parsers={"bound_us": recovers.parse_bound, "tolerates": parse_tolerance},
         ),
         Check(
             "jobs",

@@ -7,7 +7,9 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from splitbrain._runtime.text import join_with_and
+from splitbrain.scenarios.checks.connectivity import Damage, can_last, lasting_records
 from splitbrain.scenarios.checks.deadlines import awaited_faults, endless_faults, stable_from
+from splitbrain.scenarios.checks.service_limits import is_raft
 from splitbrain.scenarios.traffic.client_nodes import NodeTraffic
 from splitbrain.scenarios.traffic.spec import Traffic
 from splitbrain.sim.check.evidence import Evidence
@@ -61,10 +63,21 @@ def with_deadline_advice(
         why = f"{unending}, so the time bound never starts" if unending else result.why
         if settings:
             advice = "give it an end" if unending else "run longer"
+            if unending and _leaves_raft_a_majority(run):
+                advice = f"to check service while it lasts, use `checks: auto`; or {advice}"
             why += f"; {advice}: set {_listed(settings)}"
         name, _ = results[index]
         advised[index] = name, replace(result, why=why)
     return advised
+
+
+def _leaves_raft_a_majority(run: RunResult) -> bool:
+    scenario = run.scenario
+    if run.on != "simulator" or not (is_raft(scenario) and scenario.release.demands_service):
+        return False
+    if not all(can_last(record.fault) for record in endless_faults(run)):
+        return False
+    return any(Damage.at(run, run.end_us, lasting_records(run)).majorities(scenario.nodes))
 
 
 def withdraw_if_bound_is_untested(run: RunResult, spec: CheckSpec, result: Result) -> Result:

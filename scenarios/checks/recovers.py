@@ -6,33 +6,42 @@ repeating it without faults; see `splitbrain.scenarios.recovery_probe`.
 The check applies to each type of operation that the traffic generates. If there is no such
 operation, it applies to all operations together, and the type `ANY` stands for them. The simulator
 cannot invoke those again, so their failure makes the check inconclusive, and not violated.
+
+With ``tolerates``, service is also owed under faults that never end, if they leave a core; see
+`splitbrain.scenarios.checks.tolerance`.
 """
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from statistics import fmean
 from typing import TYPE_CHECKING
 
 from splitbrain.protocols.client import fail
+from splitbrain.scenarios.checks import tolerance
 from splitbrain.scenarios.checks.checker_inputs import crashed_nodes
 from splitbrain.scenarios.checks.client_queues import answerable_calls, sending_times
+from splitbrain.scenarios.checks.connectivity import lasting_records
 from splitbrain.scenarios.checks.deadline_advice import describe_unending_faults
 from splitbrain.scenarios.checks.deadlines import awaited_faults, written_end_us
 from splitbrain.scenarios.checks.failed_operations import describe_failures, has_succeeded
 from splitbrain.scenarios.checks.planned_ends import planned_healing_us
 from splitbrain.scenarios.checks.rerun_scope import scope_of
+from splitbrain.scenarios.checks.service_limits import may_have_unreachable_leader
+from splitbrain.scenarios.checks.tolerance import Core, default_bound_us
 from splitbrain.scenarios.process.client_settings import ClientSettings
 from splitbrain.scenarios.runs.failed_admin_operations import is_administrative
 from splitbrain.scenarios.runs.result import SERVICE_RESUMES
+from splitbrain.scenarios.runs.supposed_faults import supposing_clause
 from splitbrain.scenarios.traffic.schedule import ClientLoops
 from splitbrain.sim.check.availability import first_fault_us
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec
 from splitbrain.sim.faults.records import FaultRecord
+from splitbrain.sim.node_lists import format_nodes
 from splitbrain.sim.units import format_duration, parse_duration
 from splitbrain.sim.validation import FieldError
 
@@ -42,7 +51,8 @@ if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
     from splitbrain.sim.cluster import OperationRecord
 
-NAME = "recovers"
+NAME = tolerance.CHECK
+PARAMETERS: Mapping[str, int | str] = {"bound_us": 0, "tolerates": tolerance.NONE}
 RECOVERS = Obligation(
     "recovers",
     "types of operation",
@@ -54,7 +64,6 @@ ANY: type = object
 OFF = -1
 """The value of ``bound_us`` that switches the check off."""
 
-_MIN_DEFAULT_BOUND_US = 60_000_000
 MIN_FAILURES = 3  # a call or two may still meet a connection that a fault broke
 # See `Recovery.fails_as_badly`.
 _RECENT_CALLS = 8  # how many of the control run's calls count as its latest
@@ -72,9 +81,16 @@ def parse_bound(value: object) -> int:
 
 
 def listed_bound_us(scenario: Scenario) -> int | None:
-    """Return the ``bound`` that a scenario lists, 0 for the default, or None if it is implicit."""
-    listed = (spec.parameters.get("bound_us", 0) for spec in scenario.checks if spec.id == NAME)
-    return next(listed, None)
+    """Return the ``bound`` that a scenario lists, 0 for the default, or None if it is implicit.
+
+    Beside other checks, an entry that has only ``tolerates`` leaves the check implicit: a run
+    without faults, for example, must not become inconclusive by it.
+    """
+    listed = next((spec.parameters for spec in scenario.checks if spec.id == NAME), None)
+    if listed is None:
+        return None
+    only_tolerates = "tolerates" in listed and "bound_us" not in listed
+    return None if only_tolerates and len(scenario.checks) > 1 else int(listed.get("bound_us", 0))
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,11 +98,13 @@ class Recovery:
     """The period in which a run must recover: ``bound_us`` from the end of its last fault.
 
     ``backlog`` has the ids of the calls that were still queued in their clients at ``healed_us``.
+    If there is a ``core``, some faults may last, and ``healed_us`` is when the faults last changed.
     """
 
     healed_us: int
     bound_us: int
     backlog: frozenset[int] = frozenset()
+    core: Core | None = None
 
     @property
     def fault_end_us(self) -> int:
@@ -122,7 +140,7 @@ class Recovery:
         """Return each type's calls that failed after both the faults and its last success."""
         failures: dict[type, list[OperationRecord]] = {}
         succeeded: set[type] = set()  # going backwards, the types whose last success has been met
-        for call in reversed(answerable_calls(run, self.healed_us)):
+        for call in reversed(self._answerable_calls(run)):
             kind = type(call.call)
             if has_succeeded(call):
                 succeeded.add(kind)
@@ -130,10 +148,23 @@ class Recovery:
                 failures.setdefault(kind, []).append(call)
         return {kind: calls[::-1] for kind, calls in failures.items()}
 
+    def _answerable_calls(self, run: RunResult) -> list[OperationRecord]:
+        stranded = self.core.stranded_clients if self.core else ()
+        return [call for call in answerable_calls(run, self.healed_us) if call.node not in stranded]
+
+    def _hanging_types(self, run: RunResult) -> set[type]:
+        """Return the types with a call that the core has left pending for a client's timeout."""
+        if self.core is None or run.scenario.traffic is None:
+            return set()
+        overdue_us = run.end_us - run.scenario.traffic.options.timeout_us
+        pending = (call for call in self._answerable_calls(run) if call.outcome is None)
+        return {type(call.call) for call in pending if call.invoked_us <= overdue_us}
+
     def relapse(self, run: RunResult) -> tuple[Relapse, list[type]] | None:
         """Return the period after the run, and the types that succeeded but have failed since."""
         generated = run.cluster.get_or_create_shared_state(ClientLoops).latest_by_type()
-        if not (failing := self.final_failures(run).keys() & generated):
+        failing = self.final_failures(run).keys() | self._hanging_types(run)
+        if failing.isdisjoint(generated):
             return None
         served = self._served_types(run)
         kinds = [kind for kind in generated if kind in failing and kind in served]
@@ -142,6 +173,7 @@ class Recovery:
             healed_us=run.end_us,
             bound_us=bound_us,
             backlog=_backlog(run, run.end_us),
+            core=self.core,
             recovered_us=self.healed_us,
         )
         return (period, kinds) if kinds else None
@@ -170,6 +202,19 @@ class Recovery:
             return [] if served else [ANY]
         # A type that nobody has asked for lately proves nothing, nor does a call just begun.
         return [kind for kind in owed if kind not in served and self._lasting_calls(run, kind)]
+
+    def may_be_refused(self, run: RunResult, kind: type) -> bool:
+        """Return whether a type is excused if it fails without the faults too.
+
+        Where the bundled class is the control, a type that has worked must keep working. A subclass
+        may still refuse a type altogether.
+        """
+        if self.core is None:
+            return True
+        if tolerance.parameters_of(run.scenario).get(tolerance.IS_CONTROL):
+            return False
+        has_worked = any(type(call.call) is kind and has_succeeded(call) for call in run.history)
+        return not (has_worked and tolerance.has_control(run.scenario))
 
     def fails_as_badly(self, control: RunResult, run: RunResult, kind: type) -> bool:
         """Return whether ``control``, the run without faults, explains a type's failures.
@@ -222,9 +267,21 @@ class Recovery:
         evidence.count(RECOVERS, count)
         bound = format_duration(self.bound_us)
         summary = f"operations succeeded again within {bound} of the last fault's end at {healed}"
+        if self.core is not None and tolerance.has_lasting_faults(run):
+            summary = f"{self._describe_core(run)}, and operations succeeded within {bound}"
         if excused:
             summary = f"no {_names(excused)} succeeded in time, but they fail without faults too"
         return evidence.verdict(summary)
+
+    def implicit_pass(self, run: RunResult) -> Result | None:
+        """Return the result of an implicit check that has no finding, if a report should show it.
+
+        Under faults that last, it is the only evidence that the system still serves.
+        """
+        if self.core is None or not tolerance.has_lasting_faults(run):
+            return None
+        result = self.verdict(run, (), ())
+        return result if result.verdict == "ok" else None
 
     def doubt_after_error(self, run: RunResult, owed: Sequence[type], error: str) -> Result | None:
         """Return an inconclusive result if ``error`` ended the extension before a type's success.
@@ -246,9 +303,19 @@ class Recovery:
             kind for kind in unsent - self._served_types(run) if not self._late_calls(run, kind)
         }
 
+    def _describe_core(self, run: RunResult) -> str:
+        assert self.core is not None
+        servers = self.core.servers
+        since = format_duration(self.fault_end_us)
+        if len(servers) == len(run.scenario.kinds.servers):
+            return f"all servers are up and connected from {since} on"
+        return f"a majority ({format_nodes(servers)}) is up and connected from {since} on"
+
     def _describe_absence(self, run: RunResult, failing: Sequence[type]) -> str:
         names = _names(failing)
         bound = format_duration(self.bound_us)
+        if self.core is not None:
+            return f"{self._describe_core(run)}, but no new {names} succeeded within {bound}"
         healed = format_duration(self.healed_us)
         calls = (call for kind in failing for call in self._late_calls(run, kind))
         if any(map(self._is_early_success, calls)):
@@ -275,12 +342,9 @@ class Recovery:
     def _violation(self, run: RunResult, failing: Sequence[type]) -> Result:
         calls = [call for kind in failing for call in self._late_calls(run, kind)]
         calls = self._without_early_successes(calls)
-        longer = format_duration(5 * self.bound_us)
         why = (
-            f"{self._describe_absence(run, failing)}: {self._describe_outcomes(run, calls)}. "
-            "Without the faults, such operations succeed. To allow more time, add "
-            f"`recovers: {{bound: {longer}}}` to `checks`. If the refusal is correct, reply with "
-            f"`ok`, or add {_SWITCH_OFF}"
+            f"{supposing_clause(run.plan)}{self._describe_absence(run, failing)}: "
+            f"{self._describe_outcomes(run, calls)}. {self._advice(run)}"
         )
         # The first calls may have met a broken connection, so show the first of the usual failures.
         ((commonest, _),) = Counter(map(_reason, calls)).most_common(1)
@@ -288,6 +352,26 @@ class Recovery:
         shown = min(usual, key=lambda call: (call.invoked_us <= self.healed_us, call.id))
         return Evidence().violate(
             RECOVERS, why, [shown.node], self.deadline_us, operations=[shown], summary=why
+        )
+
+    def _advice(self, run: RunResult) -> str:
+        """Say what shows that service was possible, and how to demand less."""
+        if self.core is not None and tolerance.has_control(run.scenario):
+            return (
+                "The bundled Raft serves in this scenario. If your design needs more than a "
+                "majority, as with flexible quorums, put `recovers: {tolerates: none}` in `checks`"
+            )
+        longer = format_duration(5 * self.bound_us)
+        if self.core is not None and tolerance.has_lasting_faults(run):
+            return (
+                "Without the faults, such operations succeed. To allow more time, give `recovers` "
+                f"the parameter `bound: {longer}`. If the system need not serve under these "
+                "faults, put `recovers: {tolerates: none}` in `checks`"
+            )
+        return (
+            "Without the faults, such operations succeed. To allow more time, add "
+            f"`recovers: {{bound: {longer}}}` to `checks`. If the refusal is correct, reply with "
+            f"`ok`, or add {_SWITCH_OFF}"
         )
 
     def _stall(self, run: RunResult) -> Result:
@@ -352,7 +436,7 @@ class Recovery:
         sent_us = sending_times(run) if self.backlog else {}
         return [
             call
-            for call in answerable_calls(run, self.healed_us)
+            for call in self._answerable_calls(run)
             if kind in (ANY, type(call.call))
             if (sent_us.get(call.id) or call.invoked_us) <= self.deadline_us
         ]
@@ -377,9 +461,12 @@ class Relapse(Recovery):
             call for call in run.history if type(call.call) in failing and has_succeeded(call)
         ]
         last_us = max(call.completed_us or 0 for call in successes)
+        recovered = format_duration(self.recovered_us)
+        before = f"the service came back after the last fault ended at {recovered}"
+        if self.core is not None:
+            before = self._describe_core(run)
         return (
-            f"the service came back after the last fault ended at "
-            f"{format_duration(self.recovered_us)}, but no {_names(failing)} succeeded from "
+            f"{before}, but no {_names(failing)} succeeded from "
             f"{format_duration(last_us)} to {format_duration(self.deadline_us)}"
         )
 
@@ -388,6 +475,8 @@ def is_enabled(scenario: Scenario) -> bool:
     """Return whether a scenario has the check, listed or implicit."""
     if (bound_us := listed_bound_us(scenario)) is not None:
         return bound_us != OFF
+    if tolerance.listed_tolerance(scenario) != tolerance.NONE:
+        return True
     is_safety_only = isinstance(scenario.nemesis, NemesisSpec) and scenario.nemesis.mode == "safety"
     return bool(scenario.checks) and not is_safety_only
 
@@ -397,11 +486,17 @@ def recovery_of(run: RunResult) -> Recovery | None:
     scenario = run.scenario
     if not (is_enabled(scenario) and run.history):
         return None
-    healed_us = healed_at(run)
+    core = _core_of(run)
+    healed_us = _healed_at(run, core)
     if healed_us is None:
         return None
     bound_us = listed_bound_us(scenario) or default_bound_us(scenario)
-    return Recovery(healed_us, bound_us, _backlog(run, healed_us))
+    return Recovery(healed_us, bound_us, _backlog(run, healed_us), core)
+
+
+def _core_of(run: RunResult) -> Core | None:
+    core = tolerance.final_core(run)
+    return core if isinstance(core, Core) else None
 
 
 def _backlog(run: RunResult, at_us: int) -> frozenset[int]:
@@ -417,24 +512,42 @@ def _backlog(run: RunResult, at_us: int) -> frozenset[int]:
     )
 
 
-def default_bound_us(scenario: Scenario) -> int:
-    """Return a bound that is generous for any system that the scenario's timing suits."""
-    retry_us = scenario.traffic.options.retry_interval_us if scenario.traffic else 0
-    return max(_MIN_DEFAULT_BOUND_US, 2 * scenario.duration_us, 4 * retry_us)
-
-
 def healed_at(run: RunResult) -> int | None:
     """Return when the last fault was over, or None if none had an effect or one has not ended.
 
-    The time lies after the end of the run if a delayed message is still on its way then.
+    The time lies after the end of the run if a delayed message is still on its way then. If the
+    run has a core, a fault that it tolerates counts from its start.
     """
-    healed_us = _last_fault_over_us(run)
+    return _healed_at(run, _core_of(run))
+
+
+def _healed_at(run: RunResult, core: Core | None) -> int | None:
+    if not run.cluster.startup.is_complete:
+        return None
+    # Any fault may move the leadership for good, so its end does not help such clients either.
+    is_demanded = tolerance.listed_tolerance(run.scenario) != tolerance.NONE
+    if is_demanded and may_have_unreachable_leader(run):
+        return None
+    healed_us = _last_fault_over_us(run) if core is None else _last_change_us(run)
     return None if healed_us is None else max(healed_us, scope_of(run.cluster).stable_us)
 
 
-def _last_fault_over_us(run: RunResult) -> int | None:
-    if not run.cluster.startup.is_complete:
+def _last_change_us(run: RunResult) -> int | None:
+    """Return when the lasting faults had all begun, and the others were all over."""
+    lasting = {record.index: record for record in lasting_records(run)}
+    times_us = [run.startup_us]
+    times_us += (record.over_us or record.began_us for record in lasting.values())
+    if max(times_us) > run.end_us:
         return None
+    for record in awaited_faults(run):
+        if record.disturbed and record.index not in lasting:
+            if not _is_within_run(run, written_end_us(record)):
+                return None
+            times_us.append(record.over_us or 0)
+    return max(times_us)
+
+
+def _last_fault_over_us(run: RunResult) -> int | None:
     if not run.scenario.release.recovers_from_actual_end:
         healed_us = planned_healing_us(run)
         return healed_us if _is_within_run(run, healed_us) else None
@@ -473,10 +586,12 @@ def _is_permanent(run: RunResult, record: FaultRecord) -> bool:
 
 def check_recovers(run: RunResult, parameters: Parameters) -> Result | dict[str, Result]:
     """Evaluate the listed check on the run as it is, without extending it."""
-    if parameters["bound_us"] == OFF:
+    if parameters["bound_us"] == OFF or listed_bound_us(run.scenario) is None:
         return {}
     if (recovery := recovery_of(run)) is None:
         why = describe_unending_faults(run) or "no fault took effect and then ended for good"
+        if tolerance.listed_tolerance(run.scenario) != tolerance.NONE:
+            why = why_not_checked(run)
         why = why if run.history else "no operation was invoked"
         return Evidence().lacks(SERVICE_RESUMES, f"{why}, so recovery was not tested")
     owed = recovery.owed_types(run, can_extend=False)
@@ -486,23 +601,46 @@ def check_recovers(run: RunResult, parameters: Parameters) -> Result | dict[str,
     return recovery.verdict(run, owed, ())
 
 
+def why_not_checked(run: RunResult) -> str:
+    """Say why a run has no period in which it must recover."""
+    scenario = run.scenario
+    if listed_bound_us(scenario) == OFF:
+        return f"the scenario has {_SWITCH_OFF}"
+    if not is_enabled(scenario):
+        return "the nemesis has `mode: safety`" if scenario.checks else "the scenario has no checks"
+    core = tolerance.final_core(run)
+    is_demanded = tolerance.listed_tolerance(scenario) != tolerance.NONE
+    if is_demanded and isinstance(core, tolerance.Exemption):
+        return core.why
+    tolerated = {record.index for record in lasting_records(run)} if is_demanded else set()
+    for record in awaited_faults(run):
+        is_over = _is_within_run(run, written_end_us(record)) and not _is_permanent(run, record)
+        if record.disturbed and not is_over and record.index not in tolerated:
+            began = format_duration(record.began_us)
+            return f"the {record.fault.noun} at {began} is not over when the run ends"
+    return "no fault took effect and then ended"
+
+
 def implicit_result(run: RunResult) -> Result | None:
-    """Return the result of the implicit check if the run, as it is, has stalled."""
+    """Return the result of the implicit check for the run as it is, if that is worth showing.
+
+    It is if the run has stalled, or has served under faults that last.
+    """
     if listed_bound_us(run.scenario) is not None:
         return None
     recovery = recovery_of(run)
     if recovery is None:
         return None
-    is_stalled = recovery.is_stalled(run, with_pending=False)
-    return recovery.verdict(run, [ANY], ()) if is_stalled else None
+    if recovery.is_stalled(run, with_pending=False):
+        return recovery.verdict(run, [ANY], ())
+    if recovery.core is None or recovery.owed_types(run):
+        return None
+    return recovery.implicit_pass(run)
 
 
 def set_result(run: RunResult, result: Result | None) -> None:
-    """Replace a run's result of the check. An implicit check is shown only if it has a finding."""
-    is_listed = listed_bound_us(run.scenario) is not None
-    shown: list[tuple[str, Result]] = []
-    if result is not None and (is_listed or result.verdict != "ok"):
-        shown.append((NAME, result))
+    """Replace a run's result of the check. None removes it."""
+    shown = [] if result is None else [(NAME, result)]
     names = [name for name, _ in run.checks]
     position = names.index(NAME) if NAME in names else len(names)
     run.checks = [*run.checks[:position], *shown, *run.checks[position + 1 :]]

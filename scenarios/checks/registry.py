@@ -179,16 +179,16 @@ def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
         named = [(name, _withdraw_if_ambiguous(run, check, result)) for name, result in named]
         results += [(name, _withdraw_if_unread(check, result, unread)) for name, result in named]
         bounds_us += [_parameters(spec).get("bound_us") or 0] * len(named)
-    # Unless the scenario lists `recovers`, that check has a result only if the system stalled.
-    stall = None if _why_untested(run) else recovers.implicit_result(run)
-    run.stall = "" if stall is None else stall.why
+    # Unless the scenario lists `recovers`, that check seldom has a result.
+    implicit = None if _why_untested(run) else recovers.implicit_result(run)
+    run.stall = "" if implicit is None or implicit.verdict == "ok" else implicit.why
     run.known.clear()  # drop the cache: the run may continue and be checked again
     results = [(name, _withdraw_if_isolated(run, result)) for name, result in results]
     results = [(name, with_failures(result, run.history)) for name, result in results]
     results = with_deadline_advice(run, results, bounds_us)
-    if stall is None or any(result.verdict == "violated" for _, result in results):
+    if implicit is None or any(result.verdict == "violated" for _, result in results):
         return results
-    return [*results, (recovers.NAME, stall)]
+    return [*results, (recovers.NAME, implicit)]
 
 
 def with_deferral(scenario: Scenario, deferral: Deferral) -> Scenario:

@@ -6,15 +6,22 @@ from collections.abc import Iterator
 from math import ceil, log
 from typing import Any
 
+from splitbrain.scenarios.checks.connectivity import can_last
 from splitbrain.scenarios.checks.deadline_advice import round_up
-from splitbrain.scenarios.completion.conditions import RISK, Conditions, no_bound
+from splitbrain.scenarios.completion.conditions import (
+    RISK,
+    Conditions,
+    name_fault,
+    no_bound,
+    planned_end_us,
+)
 from splitbrain.scenarios.completion.guarantees import (
     MIN_FAILURE,
     Guarantee,
     first_reason,
     unmodelled_parameters,
 )
-from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.sim.units import format_duration
 
 
@@ -33,7 +40,7 @@ def raft_guarantees(scenario: Scenario, server: Any, conditions: Conditions) -> 
         conditions.unmodelled,
         unmodelled_parameters(scenario, "members", "voters", "learners"),
         "the workload may change the leader or the voters" if scenario.workload else "",
-        conditions.endless,
+        _why_endless(scenario, conditions),
         conditions.lossy,
     )
     if not unless and 2 * conditions.max_down >= n_nodes:
@@ -50,6 +57,25 @@ def raft_guarantees(scenario: Scenario, server: Any, conditions: Conditions) -> 
     if not unless and 0 < options.session_lifetime_us < scenario.duration_us:
         unless = "a client's session may expire; `session_lifetime: 0s` keeps it"
     yield _progress(scenario, conditions, election_us, unless)
+    # Each run decides from its own faults and options whether a majority must serve.
+    if scenario.release.demands_service and not conditions.byzantine:
+        yield Guarantee("recovers", options={"tolerates": AUTO})
+
+
+def _why_endless(scenario: Scenario, conditions: Conditions) -> str:
+    """Say why the faults may never be over. One that Raft tolerates needs no advice to end it."""
+    endless = [
+        fault
+        for fault in scenario.faults
+        if fault.without_end == "blocks" and planned_end_us(fault, scenario) is None
+    ]
+    is_tolerated = all(can_last(fault) and fault.after is None for fault in endless)
+    if not (endless and is_tolerated and scenario.release.demands_service):
+        return conditions.endless
+    return (
+        f"{name_fault(endless[0])} has no end; under such a fault, `recovers` with `tolerates` "
+        "checks that a majority serves"
+    )
 
 
 def _rival_share(options: Any, slowest_us: int) -> float:

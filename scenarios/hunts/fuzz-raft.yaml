@@ -5,7 +5,7 @@ text: |
   are added, removed and demoted, one at a time and by joint consensus, while leadership is
   transferred and snapshots are forced. Raft's invariants must hold, the history must be
   linearizable, every operation must succeed, and the members must end with one leader and equal
-  state machines.
+  state machines. A connected majority must serve even if a fault lasts.
 protocol: raft
 parameters: {election_timeout: [100ms, 200ms], heartbeat: 40ms, clock_drift_ppm: 50000}
 nodes: 3
@@ -168,5 +168,6 @@ checks:
   - eventual-leader: {bound: 3500ms}
   - finally: {that: "splitbrain.protocols.consensus.raft.invariants:members_converged"}
   - always: {that: "splitbrain.protocols.consensus.raft.invariants:leases_are_backed"}
+  - recovers: {tolerates: auto}  # skips a seed that changes the voters, for example
 duration: 5s
 seeds: [1, 2, 3]

@@ -101,6 +101,7 @@ class Fault:
     Instead, it waits from then on for that event, and by default starts once.
 
     A fault that is ``optional`` may turn out to have no effect without making the run inconclusive.
+    One that is ``supposed`` had an end, and the check ``recovers`` made it last. Reports say so.
 
     The repetitions of a plan's entry have that entry's index in ``repeating_entry``. It only tells
     which faults belong together, and is no part of a fault's value.
@@ -117,6 +118,7 @@ class Fault:
     after: Trigger | None = field(default=None, repr=False)
     optional: bool = field(default=False, repr=False)
     repeating_entry: int | None = field(default=None, repr=False, compare=False)
+    supposed: bool = field(default=False, repr=False)
 
     noun: ClassVar[str] = "node fault"
     """What reports call the fault, as in "the hold ends"."""
@@ -741,7 +743,8 @@ def _unpickle(fault: Fault, state: list[Any]) -> None:
     defaults = {declared.name: declared.default for declared in fields(fault)}
     names = [*defaults]
     since_0_7 = ("enospc", "interleave", "torn", "power_loss")
-    newest_first = ("repeating_entry", *since_0_7, "threads", "timers_first", "optional")
+    since_0_8 = ("supposed", "repeating_entry")
+    newest_first = (*since_0_8, *since_0_7, "threads", "timers_first", "optional")
     # `state` has values but no names. If it is too short, the newest fields are the missing ones.
     for added in newest_first:
         if added in names and len(state) < len(names):

@@ -193,6 +193,8 @@ def _serialize_fault(fault: Fault) -> dict[str, object]:
             value["repeat"] = fault.after.repeat or "all"
     if fault.optional:
         value["optional"] = True
+    if fault.supposed:
+        value["supposed"] = True
     return value
 
 
@@ -204,6 +206,7 @@ def _should_serialize_option(option: Option, fault: Fault) -> bool:
 # -- reading --------------------------------------------------------------------------------------
 
 _WINDOW = ("at", "until", "for", "after")
+_FLAGS = ("optional", "supposed")
 _EXPECTED_TIME = 'a time such as "5s"'
 _KEYWORD_HINTS = {  # TARGET stands for the value of the unknown keyword
     "drop": "write link: TARGET, loss: 100%",
@@ -305,6 +308,7 @@ def _parse_first_fault(value: Mapping[object, object], setting: PlanScope) -> Fa
     values = _parse_time_window(fields, setting)
     values |= _parse_targets_and_options(fields, keyword, syntax, setting)
     values["optional"] = fields.read_optional("optional", parse_flag, False)
+    values["supposed"] = fields.read_optional("supposed", parse_flag, False)
     syntax.check(fields)
     return fields.build_or_raise_errors(lambda: syntax.fault(**values))
 
@@ -320,6 +324,8 @@ def _make_fault_field_reader(
     window = _WINDOW if syntax.lasting else ("at", "after")
     keys = (*window, keyword, *(option.key for option in syntax.options), "optional")
     keys += repetition_keys(keyword)
+    if "supposed" in value:  # splitbrain writes this key, so an error need not offer it
+        keys += ("supposed",)
     without_ends = {key: given for key, given in value.items() if key not in ends}
     fields = Fields(without_ends, keys, keyword)
     allowed = f"no end time, because {keyword} is instantaneous"
@@ -415,7 +421,7 @@ def _fault_type_errors(
 
 def _missing_fault_type_errors(value: Mapping[object, object]) -> list[FieldError]:
     owners = _fault_types_by_option()
-    others = [key for key in value if key not in (*_WINDOW, "optional", "every", "repeat")]
+    others = [key for key in value if key not in (*_WINDOW, *_FLAGS, "every", "repeat")]
     unknown = [key for key in others if key not in owners]
     if str(value.get("type")) in FAULT_SYNTAX:
         hint = f"write {value['type']} as a key, with the fault's target as its value"

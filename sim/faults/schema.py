@@ -79,6 +79,7 @@ def _fault_schema(word: str, form: FaultSyntax) -> Schema:
     properties[word] = form.subject.schema
     properties |= {option.key: option.schema for option in form.options}
     properties["optional"] = {"type": "boolean"}
+    properties["supposed"] = {"type": "boolean"}
     properties |= dict.fromkeys(repetition_keys(word), _schema_ref("repetitions"))
     properties["every"] = _schema_ref("positive_duration")
     needed = [option.key for option in form.options if option.needed]

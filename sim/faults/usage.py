@@ -63,6 +63,16 @@ class Usage:
     late_timers: tuple[LateTimer, ...] = field(default=(), repr=False, compare=False)
     link_ends: LinkEnds | None = field(default=None, repr=False, compare=False)
 
+    def cuts(self, src: NodeId, dst: NodeId) -> bool:
+        """Return whether a network fault applies to the messages from one node to another."""
+        if self.link_ends is not None:
+            senders, receivers = self.link_ends
+            is_reverse = dst in senders and src in receivers and getattr(self.fault, "both", False)
+            return (src in senders and dst in receivers) or is_reverse
+        sides = [side for side in self.groups if src in side or dst in side]
+        is_blocked = any(src in some and dst in others for some, others in self.blocked)
+        return len(sides) == 2 or is_blocked
+
     def postpone(self, offset_us: int) -> None:
         """Count the fault's times from ``offset_us``."""
         self.offset_us = offset_us

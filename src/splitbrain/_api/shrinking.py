@@ -20,10 +20,12 @@ from splitbrain._user_warnings import warn_user
 from splitbrain.protocols.api import ProtocolError
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.scenarios.checks.violation_kinds import failures
+from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.run_directory import check_writable
+from splitbrain.scenarios.runs.supposed_faults import describe_supposition
 from splitbrain.search.campaign.seed_rows import NOT_RERUN
 from splitbrain.search.campaign.stored_failures import is_campaign_folder
 from splitbrain.search.shrinking.candidates import (
@@ -93,6 +95,13 @@ class ShrinkResult:
     def complete(self) -> bool:
         """False if a budget ended the search, so the scenario might shrink further."""
         return self.stopped_by is None
+
+    @property
+    def supposition(self) -> str:
+        """Which of the remaining faults the check ``recovers`` has made to last; usually empty."""
+        if not any(fault.get("supposed") for fault in self.raw.get("faults") or ()):
+            return ""
+        return describe_supposition(from_value(self.raw).faults)
 
     def run(self, **changes: Any) -> RunResult:
         """Run the minimized scenario with the current code.

@@ -71,6 +71,7 @@ def command(ctx: click.Context, run: Path, trust: bool, as_json: bool, quiet: bo
     """
     if (shared := unpack_shared(str(run), trust=trust)) is not None:
         ctx.exit(_replay_shared(*shared, as_json=as_json, quiet=quiet))
+    from splitbrain.report.assumptions import supposition_lines
     from splitbrain.scenarios.process.command_executables import executable_changes
     from splitbrain.scenarios.runs.code_trust import importing_for
     from splitbrain.scenarios.runs.run_directory import read_run
@@ -91,6 +92,7 @@ def command(ctx: click.Context, run: Path, trust: bool, as_json: bool, quiet: bo
         verdict = replace(verdict, why=f"{again.checks[0][0]}: {verdict.why}")
     is_maelstrom = "maelstrom" in again.scenario.kinds.protocols
     has_real_randomness = _has_real_randomness(again)
+    supposition = again.supposition
     del again  # a long run takes as much memory as its trace
     gc.collect()
     found = None
@@ -105,6 +107,7 @@ def command(ctx: click.Context, run: Path, trust: bool, as_json: bool, quiet: bo
         "trace": str(stored.path),
         "scenario": name,
         "seed": seed,
+        **({"supposition": supposition} if supposition else {}),
         "identical": found is None,
         "outcome": outcome,
         **({"changed_executables": changes} if changes else {}),
@@ -115,7 +118,8 @@ def command(ctx: click.Context, run: Path, trust: bool, as_json: bool, quiet: bo
         "divergence": None if found is None else divergence_to_json(found),
     }
     what = f"{name} seed {seed}", f"{events:,} events"
-    lines = list(_lines(trace, what, verdict, found, outcome, codes, changes))
+    lines = [*supposition_lines(supposition)]
+    lines += _lines(trace, what, verdict, found, outcome, codes, changes)
     recorded_verdict = (stored.result or {}).get("verdict", verdict.verdict)
     if is_other_version and stored.result is None:
         lines.append("a trace has no verdict, so only the events were compared")

@@ -187,11 +187,13 @@ def _shrink_campaign(
 
 
 def _print(result: ShrinkResult, as_json: bool, verbose: bool) -> None:
+    from splitbrain.report.assumptions import supposition_lines
     from splitbrain.search.shrinking.output import import_paths
 
     report = _full_report if verbose else _brief_report
     commands = _next_commands(result, import_paths(result.raw, Path()))
-    print_result(as_json, _data(result), chain(report(result), commands))
+    lines = chain(supposition_lines(result.supposition), report(result), commands)
+    print_result(as_json, _data(result), lines)
     if not (result.complete or as_json):
         note(f"budget exhausted ({result.stopped_by}); repeat with a larger --runs or --time")
 
@@ -208,6 +210,7 @@ def _data(result: ShrinkResult) -> dict[str, Any]:
         "after": {name: after for name, (_, after) in result.sizes.items()},
         "runs": result.runs,
         "questions": result.candidates,
+        **({"supposition": result.supposition} if result.supposition else {}),
         "story": result.story,
         "explanation": result.explanation and result.explanation.to_json(),
         "files": result.files,

@@ -1,4 +1,4 @@
-"""Says what was assumed for a short scenario, and which guarantees are not checked."""
+"""Says what was assumed for a short scenario or a supposition, and what is not checked."""
 
 from __future__ import annotations
 
@@ -6,11 +6,19 @@ import textwrap
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
+from splitbrain.report.sanitize import one_line
 from splitbrain.scenarios.model import AUTO, Completion, Omission, Scenario
 from splitbrain.sim.validation import format_flow
 
 _WIDTH = 98
 _MAX_BRIEF_CALLS = 1
+
+
+def supposition_lines(supposition: str) -> Iterator[str]:
+    """Yield the paragraph with which a supposition's report begins, and nothing for ""."""
+    if supposition:
+        yield from textwrap.wrap(one_line(supposition), _WIDTH, break_on_hyphens=False)
+        yield ""
 
 
 def assumption_lines(scenario: Scenario, *, is_brief: bool = False) -> Iterator[str]:

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 from splitbrain._runtime import shell
 from splitbrain._runtime.text import is_repetition, join_first, pluralize, truncate
 from splitbrain.report import run_summary
+from splitbrain.report.assumptions import supposition_lines
 from splitbrain.report.explanation import explain, without_reruns
 from splitbrain.report.explanation.brief import WIDTH, first_few, wrapped
 from splitbrain.report.many_runs import note_lines
@@ -69,6 +70,7 @@ def up_to_verdict(run: RunResult) -> Iterator[str]:
     if is_cut_short(run):
         length = f"cut short at {length}"
     size = f"{pluralize(len(scenario.nodes), 'node')}{real}, {length}, seed {run.seed}"
+    yield from supposition_lines(run.supposition)
     yield from wrapped(f"{_heading(scenario)} ({size})")
     if scenario.drawn:
         drawn = one_line(f"drawn: {format_settings(scenario.drawn)}")

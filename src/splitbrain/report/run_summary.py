@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime import shell
 from splitbrain._runtime.text import is_repetition
-from splitbrain.report.assumptions import assumption_lines
+from splitbrain.report.assumptions import assumption_lines, supposition_lines
 from splitbrain.report.client_links import client_links
 from splitbrain.report.explanation import explain
 from splitbrain.report.explanation.brief import first_few
@@ -58,6 +58,7 @@ def report(run: RunResult, folder: str | os.PathLike[str]) -> Iterator[str]:
 
 def up_to_verdict(run: RunResult) -> Iterator[str]:
     """Yield the first part of `report`, which no rerun can change."""
+    yield from supposition_lines(run.supposition)
     yield from _title(run)
     if lines := [*run.timeline.lines()]:
         yield from ("", *lines)

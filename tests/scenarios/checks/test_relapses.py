@@ -168,9 +168,9 @@ def test_a_service_that_has_recovered_has_no_notes():
 
 def test_the_report_says_if_recovery_was_not_tested():
     never_ends = run({"faults": [{"at": "1s", "crash": "n1"}]})
-    assert never_ends.passed and never_ends.notes[0].startswith("recovery was not tested")
+    assert never_ends.passed and "the crash at 1s is not over" in never_ends.notes[0]
     extended = run({"faults": [{"at": "4s", "until": "5s", "crash": "n1"}]})
-    assert extended.passed and extended.notes == []
+    assert extended.passed and "in a longer run it ends" in extended.notes[0]
 
 
 def test_the_note_on_untested_recovery_counts_only_calls_after_the_last_fault():

@@ -54,7 +54,7 @@ def problems_of(raw):
         ("heartbeat", ["eventually-perfect"]),
         ("phi-accrual", ["eventually-perfect"]),
         ("gossip", ["delivered-to-all"]),
-        ("raft", ["replicated-log", "linearizable", "eventual-leader"]),
+        ("raft", ["replicated-log", "linearizable", "eventual-leader", "recovers"]),
         ("2pc", ["atomic-commit", "atomic-transactions"]),
     ],
 )
@@ -142,7 +142,7 @@ def test_nemesis_needs_no_duration():
     nemesis = {"kinds": ["crash", "partition"], "start": "30s"}
     scenario = sb.load({"protocol": "raft", "nemesis": nemesis, "checks": "auto"})
     assert 30 * sb.SECOND < scenario.nemesis.stop_us <= scenario.duration_us < 60 * sb.SECOND
-    assert check_ids(scenario) == ["replicated-log", "linearizable"]
+    assert check_ids(scenario) == ["replicated-log", "linearizable", "recovers"]
 
 
 @pytest.mark.parametrize("protocol", CORE_NAMES)
@@ -207,7 +207,7 @@ def test_misspelled_protocol_is_not_also_blamed_for_being_short():
 LEASES = {"reads": "lease", "clock_drift_ppm": 100}
 WRITE = {"at": "1s", "node": "n1", "invoke": "Transact", "with": {"write": {"n2/x": 1}}}
 PUBLISH = {"at": "1s", "node": "n1", "invoke": "Publish", "with": {"rumor": "news"}}
-ELECTION_SAFETY = ["replicated-log", "linearizable"]
+ELECTION_SAFETY = ["replicated-log", "linearizable", "recovers"]
 
 
 @pytest.mark.parametrize(
@@ -234,7 +234,7 @@ ELECTION_SAFETY = ["replicated-log", "linearizable"]
         (
             "raft",
             {"parameters": LEASES, "clocks": {"n1": {"ppm": 9000}}},
-            ["replicated-log"],
+            ["replicated-log", "recovers"],
             "clocks",
         ),
         ("2pc", {"link": {"loss": "5%"}}, ["atomic-commit", "atomic-transactions"], "lost"),

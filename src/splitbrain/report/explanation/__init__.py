@@ -260,7 +260,8 @@ def _rerun(run: RunResult, kind: str, scenario: Scenario, **options: Any) -> Run
         ):
             if scenario is run.scenario:  # an exact repetition; callers pass a copy to avoid that
                 return repeat_run(run, **options)
-            return run_scenario(replace(scenario, metrics=()), run.seed, raises=False, **options)
+            bare = replace(scenario, metrics=())
+            return run_scenario(bare, run.seed, raises=False, supposes=False, **options)
     except (KeyboardInterrupt, TimeUp):
         raise
     except BaseException:

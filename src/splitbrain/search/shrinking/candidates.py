@@ -74,7 +74,10 @@ def kinds_of(
     except ScenarioError:
         return {}, None
     try:
-        run = run_scenario(scenario, seed, trace=False, raises=False, probing=probing)
+        # A candidate must fail with its own faults, or the shrunk scenario would not show why.
+        run = run_scenario(
+            scenario, seed, trace=False, raises=False, probing=probing, supposes=False
+        )
     except Exception as error:
         if not (isinstance(error, ProtocolError | CannotRun) or error_location(error)):
             raise

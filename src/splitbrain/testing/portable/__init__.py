@@ -22,6 +22,7 @@ from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
 from splitbrain.scenarios.process.node_kinds import Kinds, parse_kinds
 from splitbrain.scenarios.process.registry import resolve
 from splitbrain.scenarios.reading.yaml import read_yaml
+from splitbrain.scenarios.releases import CURRENT, parse_release
 from splitbrain.scenarios.traffic.workload import operations_of
 from splitbrain.sim.units import format_duration, parse_duration
 from splitbrain.testing.local_code import load, with_named_code
@@ -50,6 +51,8 @@ def load_portable(path: Path, changes: Mapping[str, Any]) -> Scenario | None:
     def at_scale(scale_us: int) -> Raw:
         scaled = _TIME.sub(lambda time: format_duration(round(float(time[1]) * scale_us)), text)
         raw: Any = read_yaml(scaled.encode()).value
+        if not parse_release(changes.get("release") or CURRENT).demands_service:
+            raw = {**raw, "checks": [entry for entry in raw["checks"] if "recovers" not in entry]}
         counts = [changes["nodes"]] if "nodes" in changes else raw["draw"]["nodes"]
         sizes = [_cluster(kinds, count, is_given="nodes" in changes) for count in counts]
         draw = {key: value for key, value in raw["draw"].items() if key != "nodes"}

@@ -17,4 +17,5 @@ checks:
   - linearizable
   - progress: {bound: 20T}
   - eventual-leader: {bound: 20T}
+  - recovers: {tolerates: minority}
 duration: 16T

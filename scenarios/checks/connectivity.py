@@ -1,0 +1,109 @@
+"""Finds out which nodes can still talk to each other under the faults that are in force.
+
+It reads the records of a run, and not its plan, so it covers roles, random targets and triggers.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from itertools import combinations
+from typing import TYPE_CHECKING, NamedTuple
+
+from splitbrain.protocols.values import NodeId
+from splitbrain.sim.check.node_stops import collect_stops
+from splitbrain.sim.faults import faults as f
+from splitbrain.sim.faults.records import FaultRecord
+
+if TYPE_CHECKING:
+    from splitbrain.scenarios.runs.result import RunResult
+
+_MAX_CANDIDATES = 1000  # finding a clique is NP-hard, so the search for a majority gives up
+
+
+def can_last(fault: f.Fault) -> bool:
+    """Return whether a fault stops nodes or cuts links, so that `Damage` describes its effect."""
+    if isinstance(fault, f.Disk):
+        return fault.kind == "full"
+    if isinstance(fault, f.Link):
+        return fault.without_end == "blocks"
+    return isinstance(fault, f.Crash | f.Pause | f.CrashLoop | f.Partition | f.Hold)
+
+
+def is_steady_loss(fault: f.Fault) -> bool:
+    """Return whether a fault loses some of a link's messages until the end of the run."""
+    return isinstance(fault, f.Link) and fault.is_background and bool(fault.loss or fault.corrupt)
+
+
+def lasting_records(run: RunResult) -> list[FaultRecord]:
+    """Return the faults that stop nodes or cut links for good, even if they were idle so far."""
+    return [
+        record
+        for record in run.fault_records
+        if can_last(record.fault) and (record.ended_us is None or record.left_down)
+    ]
+
+
+class Damage(NamedTuple):
+    """What some faults have done to the cluster.
+
+    Attributes:
+        stopped: The nodes that are down or paused.
+        unsteady: The nodes that may still take steps, but that nobody can rely on: those in a crash
+            loop, and those that will crash at their next step or write.
+        cuts: The faults that block links.
+    """
+
+    stopped: frozenset[NodeId]
+    unsteady: frozenset[NodeId]
+    cuts: Sequence[FaultRecord]
+
+    @classmethod
+    def at(cls, run: RunResult, at_us: int, records: Sequence[FaultRecord]) -> Damage:
+        """Return the damage at a time, given the faults in force that `can_last`."""
+        stopped = {
+            stop.node
+            for stop in collect_stops(run.cluster.lifecycle)
+            if stop.from_us <= at_us and (stop.until_us is None or at_us < stop.until_us)
+        }
+        unsteady: set[NodeId] = set()
+        for record in records:
+            fault, targets = record.fault, set(record.usage.targets)
+            waits_for_step = isinstance(fault, f.Crash) and fault.escape is not None
+            if isinstance(fault, f.CrashLoop):
+                unsteady |= targets
+            elif waits_for_step or (isinstance(fault, f.Disk) and record.ended_us is None):
+                unsteady |= targets - stopped
+        cuts = [record for record in records if record.fault.affects == "network"]
+        return cls(frozenset(stopped - unsteady), frozenset(unsteady), cuts)
+
+    def reaches(self, src: NodeId, dst: NodeId) -> bool:
+        """Return whether one node can send a message that another one then handles."""
+        if src in self.stopped or dst in self.stopped:
+            return False
+        return not any(record.usage.cuts(src, dst) for record in self.cuts)
+
+    def are_linked(self, a: NodeId, b: NodeId) -> bool:
+        """Return whether two nodes can talk in both directions."""
+        return self.reaches(a, b) and self.reaches(b, a)
+
+    def majorities(self, nodes: Sequence[NodeId]) -> Iterator[list[NodeId]]:
+        """Yield majorities of ``nodes`` that are up, steady and fully connected."""
+        needed = len(nodes) // 2 + 1
+        running = [node for node in nodes if node not in self.stopped and node not in self.unsteady]
+        pairs = combinations(running, 2) if self.cuts else ()
+        broken = [(a, b) for a, b in pairs if not self.are_linked(a, b)]
+        candidates = [running]
+        for _ in range(_MAX_CANDIDATES):
+            if not candidates:
+                return
+            group = candidates.pop()
+            if len(group) < needed:
+                continue
+            members = set(group)
+            cut_off = next((a for a, b in broken if a in members and b in members), None)
+            if cut_off is None:
+                yield group
+                continue
+            # A connected group lacks either this node, or all the nodes that it cannot talk to.
+            candidates.append([n for n in group if n == cut_off or self.are_linked(n, cut_off)])
+            candidates.append([node for node in group if node != cut_off])

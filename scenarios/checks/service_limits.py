@@ -1,0 +1,212 @@
+"""The settings under which a correct system may not serve, although a majority is connected.
+
+An *exclusion* is a setting with which correct Raft can stall for good. A *limit* is a level of loss
+or latency beyond which we cannot tell whether a minute is enough. Limits are cautious, so they
+apply only if there is no control; see `splitbrain.scenarios.bundled_control`.
+
+Both are read from the finished run, so they follow whatever a seed draws or the shrinker edits.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from functools import lru_cache
+from itertools import permutations
+from random import Random
+from typing import TYPE_CHECKING, NamedTuple
+
+from splitbrain.protocols.values import MINUTE
+from splitbrain.scenarios.process.profiles import profile_of_kinds
+from splitbrain.scenarios.traffic.schedule import ClientLoops
+from splitbrain.sim.faults import faults as f
+
+if TYPE_CHECKING:
+    from splitbrain.protocols.consensus.raft.options import RaftOptions
+    from splitbrain.scenarios.model import Scenario
+    from splitbrain.scenarios.runs.result import RunResult
+    from splitbrain.sim.links.latency import Latency
+    from splitbrain.sim.links.links import LinkSpec
+
+_MAX_LOSS = 0.2
+_NEGLIGIBLE_LOSS = 0.02
+_MIN_ELECTION_CHANCE = 0.05  # that no message of a bare majority's pre-vote and vote is lost
+_MIN_ELECTIONS = 20  # that must fit into the time bound
+_MAX_DRIFT_PPM = 100_000
+_MAX_NODES_WITH_OWN_LINKS = 200  # each pair is examined
+
+
+def is_raft(scenario: Scenario) -> bool:
+    """Return whether all nodes run the bundled Raft, a seeded bug of it, or a subclass."""
+    profile = profile_of_kinds(scenario.kinds)
+    return profile is not None and profile.registered == "raft"
+
+
+def raft_options(run: RunResult) -> list[RaftOptions]:
+    """Return the distinct options of a run's servers; none unless the protocol `is_raft`."""
+    if not is_raft(run.scenario):
+        return []
+    processes = (run.cluster.nodes[node].process for node in run.scenario.nodes)
+    distinct: list[RaftOptions] = []
+    for process in processes:
+        if process.options not in distinct:
+            distinct.append(process.options)
+    return distinct
+
+
+# -- exclusions -----------------------------------------------------------------------------------
+
+
+def exclusions(run: RunResult) -> Iterator[str]:
+    """Yield why a correct system may stall in this run, however long it waits."""
+    traffic = run.scenario.traffic
+    if traffic is None or not run.cluster.get_or_create_shared_state(ClientLoops).loops:
+        yield "only generated `traffic` can go on after the end of the run"
+    elif traffic.pinned:
+        yield "a pinned client cannot look for another server"
+    for record in run.fault_records:
+        if record.acted and _is_beyond_crashes(record.fault):
+            yield f"the {record.fault.noun} can do more harm than a crash"
+    links = run.scenario.topology.configured_links()
+    if any(link.corrupt and link.corrupt_mode == "deliver" for link in links):
+        yield "corrupted messages are delivered"
+    if any(kind in ("join", "leave") for _, _, kind in run.cluster.lifecycle):
+        yield "nodes join or leave"
+    if is_raft(run.scenario):
+        yield from _raft_exclusions(run)
+
+
+def may_have_unreachable_leader(run: RunResult) -> bool:
+    """Return whether Raft may elect a server that no client asks, and that nobody forwards to."""
+    traffic = run.scenario.traffic
+    if traffic is None or not traffic.pinned or traffic.clients >= len(run.scenario.nodes):
+        return False
+    return any(not options.forward for options in raft_options(run))
+
+
+def _is_beyond_crashes(fault: f.Fault) -> bool:
+    if isinstance(fault, f.Link):
+        return bool(fault.corrupt) and fault.corrupt_mode == "deliver"
+    loses_writes = isinstance(fault, f.Disk) and fault.kind == "lose-unsynced"
+    return loses_writes or fault.does_lasting_damage
+
+
+def _raft_exclusions(run: RunResult) -> Iterator[str]:
+    from splitbrain.protocols.consensus.raft.membership import ChangeMembership
+
+    scenario = run.scenario
+    sections = (scenario.parameters, *scenario.node_parameters.values())
+    if any(section.get(key) for section in sections for key in ("members", "voters", "learners")):
+        yield "the voters may not be the scenario's nodes"
+    calls = (record.call for record in run.history)
+    if any(isinstance(call, ChangeMembership) and call.changes for call in calls):
+        yield "the workload changes the voters"
+    for options in raft_options(run):
+        if options.max_uncommitted and not options.check_quorum:
+            yield (
+                "with `max_uncommitted` and without `check_quorum`, a deposed leader may tell its "
+                "clients to wait for ever"
+            )
+        if 0 < options.session_lifetime_us < MINUTE:
+            yield "the clients' sessions may expire"
+
+
+# -- limits ---------------------------------------------------------------------------------------
+
+
+class _Pace(NamedTuple):
+    """The worst link after the faults: a time that 90 % of its messages need at most, and its loss.
+
+    The time includes their handling.
+    """
+
+    delay_us: int
+    loss: float
+
+
+def exceeded_limits(run: RunResult, bound_us: int) -> Iterator[str]:
+    """Yield why a correct system may need more than ``bound_us`` to serve in this run."""
+    scenario = run.scenario
+    links = _links(scenario)
+    lasting = [record.fault for record in run.fault_records if record.fault.is_background]
+    known = [link for link in links if link is not None]
+    if len(known) < len(links):
+        yield "some servers have no direct link"
+    has_bursts = scenario.link_losses_end_us is None and any(link.burst for link in known)
+    if has_bursts or any(link.bandwidth_bps or link.recording for link in known):
+        yield "a link has `burst`, `bandwidth` or `recording`"
+    if scenario.inbox is not None:
+        yield "a full `inbox` may drop any message"
+    if any(fault.affects in ("speed", "disk") for fault in lasting):
+        yield "a node or its disk stays slow"
+    drifts_ppm = [ppm for _, ppm in scenario.clocks.values()]
+    drifts_ppm += [fault.ppm for fault in lasting if isinstance(fault, f.ClockDrift)]
+    if sum(map(abs, drifts_ppm)) > _MAX_DRIFT_PPM:
+        yield "the clocks' rates differ by more than a tenth"
+
+    pace = _pace_of(scenario, known, lasting)
+    # Each other member of a bare majority must get and answer both a pre-vote and a vote.
+    election_chance = (1 - pace.loss) ** (4 * (len(scenario.kinds.servers) // 2))
+    if pace.loss > _MAX_LOSS or election_chance < _MIN_ELECTION_CHANCE:
+        yield "too many messages are lost for a bare majority to elect a leader"
+    all_options = raft_options(run)
+    if len(all_options) > 1:
+        yield "the servers have different options"
+    for options in all_options:
+        yield from _raft_limits(options, len(scenario.nodes), pace, bound_us)
+    if scenario.traffic is not None:
+        client = scenario.traffic.options
+        patience_us = min(client.timeout_us, client.deadline_us or client.timeout_us)
+        batch_us = max((options.batch_us for options in all_options), default=0)
+        if patience_us <= 4 * pace.delay_us + batch_us:  # a write takes two round trips
+            yield "the clients' timeout is too short for this latency"
+
+
+def _raft_limits(options: RaftOptions, n_nodes: int, pace: _Pace, bound_us: int) -> Iterator[str]:
+    shortest_us, longest_us = options.election_timeout_us
+    delay_us = pace.delay_us
+    if max(options.heartbeat_us + delay_us, 2 * delay_us + options.batch_us) >= shortest_us:
+        yield "the election timeout is too short for this latency"
+    if pace.loss > _NEGLIGIBLE_LOSS and 2 * options.heartbeat_us + delay_us >= shortest_us:
+        yield "one lost heartbeat can depose a leader"
+    if 4 * (longest_us - shortest_us) < max(2, delay_us) * n_nodes:
+        yield "the election timeouts are too close together to avoid split votes at this latency"
+    if _MIN_ELECTIONS * longest_us > bound_us:
+        yield "the run is too short for this election timeout"
+
+
+def _links(scenario: Scenario) -> list[LinkSpec | None]:
+    """Return the distinct links of the servers. None stands for a missing or unknown one."""
+    topology, servers = scenario.topology, scenario.kinds.servers
+    if topology.common_link_spec is not None:
+        return [topology.common_link_spec]
+    if len(servers) > _MAX_NODES_WITH_OWN_LINKS:
+        return [None]
+    links = [topology.link(src, dst) for src, dst in permutations(servers, 2)]
+    clients = scenario.traffic.names if scenario.traffic else ()
+    links += filter(None, (topology.client_link(a, b) for a in clients for b in servers))
+    return list(dict.fromkeys(links))
+
+
+def _pace_of(scenario: Scenario, links: list[LinkSpec], lasting: list[f.Fault]) -> _Pace:
+    delay_us, delivered = 0, 1.0
+    for link in links:
+        reordering_us = _usual_us(link.reorder_extra or link.latency) if link.reorder else 0
+        delay_us = max(delay_us, _usual_us(link.latency) + reordering_us)
+        loss = link.loss if scenario.link_losses_end_us is None else 0.0
+        delivered = min(delivered, (1 - loss) * (1 - link.corrupt))
+    # A leader handles a message of every other server before it gets to the next round.
+    delay_us += len(scenario.nodes) * (_usual_us(scenario.service) + _usual_us(scenario.disk_sync))
+    for fault in lasting:
+        if isinstance(fault, f.Link):
+            delay_us += fault.longest_delay_us
+            delivered *= (1 - fault.loss) * (1 - fault.corrupt)
+    return _Pace(delay_us, round(1 - delivered, 6))
+
+
+@lru_cache(maxsize=256)
+def _usual_us(delay: Latency | None) -> int:
+    """Estimate a distribution's 90th percentile, with a generator that no run uses."""
+    if delay is None:
+        return 0
+    sample = delay.make_sampler(Random(0))
+    return sorted(sample() for _ in range(100))[90]

@@ -1,0 +1,162 @@
+"""Asks of a run without a violation: would the system have served if a fault had lasted?
+
+Suppose that a changed Raft never replaces a leader that is cut off. A partition of one second hides
+that bug: the clients wait, the partition heals, and the old leader carries on. So if clients were
+still waiting when a tolerated fault ended, we run the seed again with that fault made to last, and
+without the later faults. This *supposition* is an ordinary scenario whose only check is
+``recovers``. It replaces the run only if it is violated.
+
+Most suppositions hold, because a correct failover also keeps clients waiting for a while. So each
+is first tried in a cheap form, which ends with the wait and is then extended like any other run.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from itertools import pairwise
+from typing import NamedTuple
+
+from splitbrain.scenarios.checks import recovers, tolerance
+from splitbrain.scenarios.checks.connectivity import Damage, can_last
+from splitbrain.scenarios.checks.failed_operations import has_succeeded
+from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.runs.failed_admin_operations import is_administrative
+from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.sim.faults.faults import Fault
+from splitbrain.sim.faults.plan import Plan, serialize_plan
+from splitbrain.sim.faults.records import FaultRecord
+from splitbrain.sim.faults.usage import postponed
+from splitbrain.sim.units import format_duration
+
+# How many suppositions a run gets. A campaign is better off with more seeds.
+_MAX_WITH_LISTED_FAULTS = 3
+_MAX_WITH_GENERATED_FAULTS = 1
+
+
+class Supposition(NamedTuple):
+    """A scenario in which a fault lasts, and the cheap form that is tried first."""
+
+    scenario: Scenario
+    trial: Scenario
+
+
+class _Wait(NamedTuple):
+    """For how long clients had waited at ``at_us``, the last instant before the faults changed."""
+
+    length_us: int
+    at_us: int
+
+
+def suppositions_of(run: RunResult) -> Iterator[Supposition]:
+    """Yield the suppositions that a finished run calls for, beginning with the longest wait."""
+    scenario = run.scenario
+    if tolerance.listed_tolerance(scenario) == tolerance.NONE or not recovers.is_enabled(scenario):
+        return
+    # A SimPy process would inject its faults again, with their ends.
+    if scenario.simpy or scenario.traffic is None or run.verdict.verdict == "violated":
+        return
+    records = run.fault_records
+    is_generated = scenario.has_generated_faults or scenario.nemesis is not None
+    limit = _MAX_WITH_GENERATED_FAULTS if is_generated else _MAX_WITH_LISTED_FAULTS
+    for wait in sorted(_waits(run, records), reverse=True)[:limit]:
+        yield _suppose(run, records, wait.at_us)
+
+
+def _in_force(records: Sequence[FaultRecord], at_us: int) -> list[FaultRecord]:
+    """Return the faults that keep nodes stopped or links cut at a time."""
+    return [
+        record
+        for record in records
+        if record.acted and can_last(record.fault) and record.is_in_force(at_us)
+    ]
+
+
+def _waits(run: RunResult, records: Sequence[FaultRecord]) -> Iterator[_Wait]:
+    """Yield a wait for each period of tolerated faults that ended with unserved clients."""
+    assert run.scenario.traffic is not None
+    timeout_us = run.scenario.traffic.options.timeout_us
+    end_us = run.startup_us + run.scenario.duration_us  # without any extension
+    blocking = [record for record in records if record.acted and can_last(record.fault)]
+    changes_us = {record.began_us for record in blocking}
+    changes_us |= {min(end_us, r.ended_us) for r in blocking if r.ended_us is not None}
+    for from_us, until_us in pairwise(sorted(changes_us)):
+        at_us = until_us - 1
+        in_force = _in_force(blocking, at_us)
+        if at_us - from_us < timeout_us or all(record.ended_us is None for record in in_force):
+            continue
+        core = tolerance.find_core(run, Damage.at(run, at_us, in_force))
+        if isinstance(core, tolerance.Core):
+            length_us = _unserved_us(run, core, from_us, at_us)
+            if length_us >= timeout_us:
+                yield _Wait(length_us, at_us)
+
+
+def _unserved_us(run: RunResult, core: tolerance.Core, from_us: int, at_us: int) -> int:
+    """Return the longest time for which a type of operation had been tried in vain at ``at_us``."""
+    tried_since_us: dict[type, int] = {}
+    for call in run.history:
+        if call.invoked_us > at_us:
+            break
+        is_pending = call.completed_us is None or call.completed_us > at_us
+        is_earlier = not is_pending and (call.completed_us or 0) <= from_us
+        if is_earlier or call.node in core.stranded_clients or is_administrative(call):
+            continue
+        if is_pending or not has_succeeded(call):
+            tried_since_us.setdefault(type(call.call), max(from_us, call.invoked_us))
+        elif call.invoked_us >= from_us:
+            tried_since_us.pop(type(call.call), None)
+    return at_us - min(tried_since_us.values(), default=at_us)
+
+
+def _suppose(run: RunResult, records: Sequence[FaultRecord], at_us: int) -> Supposition:
+    """Build the supposition in which the faults that are in force at ``at_us`` last."""
+    original = run.scenario
+    lasting = {record.index for record in _in_force(records, at_us)}
+    faults = []
+    calm_us = at_us  # when the other faults are over
+    for record in records:
+        if record.began_us > at_us:
+            continue
+        fault = _as_timed_fault(record, run.startup_us)
+        if record.index not in lasting:
+            calm_us = max(calm_us, record.over_us or 0)
+        elif record.ended_us is not None:
+            fault = replace(fault, until_us=None, supposed=True)
+        faults.append(fault)
+
+    plan = Plan(tuple(faults))
+    # The other checks count on faults that end, so a correct system could fail them.
+    check = next(spec for spec in original.checks if spec.id == recovers.NAME)
+    entry = {"tolerates": check.parameters["tolerates"]}
+    if "bound_us" in check.parameters:
+        entry["bound"] = format_duration(check.parameters["bound_us"])
+    raw = {key: value for key, value in original.raw.items() if key != "nemesis"}
+    raw |= {"faults": serialize_plan(plan), "checks": [{recovers.NAME: entry}]}
+    # The control of the original run was about other faults.
+    listed = {key: value for key, value in check.parameters.items() if key in recovers.PARAMETERS}
+    scenario = replace(
+        original,
+        raw=raw,
+        faults=plan,
+        nemesis=None,
+        checks=(replace(check, parameters=listed),),
+        completion=None,
+        takes_measures=False,
+    )
+    trial = replace(scenario, metrics=(), sometimes={})
+    if not original.kinds.callers:  # the load of `protocol: client` depends on the duration
+        trial_us = min(original.duration_us, calm_us - run.startup_us + 1)
+        bound = {"bound_us": listed.get("bound_us") or tolerance.default_bound_us(original)}
+        trial = tolerance.with_parameters(replace(trial, duration_us=trial_us), bound)
+    return Supposition(scenario, trial)
+
+
+def _as_timed_fault(record: FaultRecord, startup_us: int) -> Fault:
+    """Return a fault that starts when this one did, whatever happens to the other faults."""
+    fault = postponed(record.fault, -startup_us)
+    if fault.after is not None:
+        # A timed fault would come before the step that triggered this one.
+        fault = replace(postponed(fault, 1), after=None)
+    # It may have had its effect only in the part of the run that is now different.
+    return replace(fault, optional=True, repeating_entry=None)

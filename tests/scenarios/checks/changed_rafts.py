@@ -1,0 +1,35 @@
+"""Subclasses of Raft. All are safe, and those with a bug stop serving only under some fault."""
+
+from splitbrain.protocols.consensus.raft.server import RaftServer
+
+
+class DrawsOnceMore(RaftServer):
+    """Correct. One more random draw gives a seed another leader than the bundled class has."""
+
+    def on_start(self, ctx):
+        ctx.choose((0, 1))
+        super().on_start(ctx)
+
+
+class CommitsUnanimously(RaftServer):
+    """Commits an entry only once every server has it. ``is_fixed`` removes the bug."""
+
+    is_fixed: bool = False
+
+    def may_commit(self, index):
+        is_everywhere = all(matched >= index for matched in self.match_index.values())
+        return super().may_commit(index) and (is_everywhere or self.is_fixed)
+
+
+class NeverChecksQuorum(RaftServer):
+    """A leader that hears nobody stays in office, although `check_quorum` is on."""
+
+    def reset_quorum_timer(self, ctx):
+        pass
+
+
+class StopsCommitting(RaftServer):
+    """Commits nothing after its tenth entry, with or without faults."""
+
+    def may_commit(self, index):
+        return index <= 10 and super().may_commit(index)
