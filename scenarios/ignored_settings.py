@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 _CHECKS_THAT_READ_TIME_SCALE = ("converged", "eventual")
 _KEYS_OF_GENERATED_TRAFFIC = (
     *("think", "rate", "arrivals", "operations", "distribution", "mix", "unique", "amount"),
-    *("from", "until", "idle"),
+    *("from", "until", "idle", "bursts"),
 )
 
 

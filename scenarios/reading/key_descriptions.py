@@ -115,9 +115,10 @@ REGIONS = {
 
 WORKLOAD = {
     "at": "The time of the first invocation.",
-    "node": "A node's id, a node kind that has one node, `{random: 1}` or a role such as `leader`. "
-    "The last two are resolved anew for each invocation. If no node has the role at that moment, "
-    "the operation goes to a random node.",
+    "node": "A node's id, a node kind that has one node, `{random: 1}`, a role such as `leader`, "
+    "or `{first: running}` for the first node that is neither down nor paused. The last three are "
+    "resolved anew for each invocation. If no node fits at that moment, the operation goes to a "
+    "random node.",
     "invoke": "The operation's class name.",
     "every": "The time between repetitions.",
     "times": "The number of invocations, with `every`.",
@@ -153,6 +154,8 @@ TRAFFIC = {
     "the larger of 5s and five timeouts).",
     "pinned": "If true, c1 uses only the first server, c2 the second, and so on, as in Jepsen.",
     "idle": "A period in which the clients start no operation: `{from: 2s, until: 5s}`.",
+    "bursts": "In a closed loop, periods in which the clients think for a shorter time: "
+    "`[{from: 2s, until: 5s, think: 10ms}]`.",
     "calls": "Operations at fixed times, instead of generated ones: "
     "`[{at: 1s, client: c1, put: [k1, v1]}]`.",
     "also": "Like `calls`, but in addition to the generated operations.",

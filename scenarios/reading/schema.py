@@ -245,7 +245,8 @@ def _seeds() -> Schema:
 
 
 def _work_item() -> Schema:
-    node = _any(_STRING, _mapping({"random": {"const": 1}}))
+    chosen = _mapping({"random": {"const": 1}}), _mapping({"first": {"const": "running"}})
+    node = _any(_STRING, *chosen)
     optional: dict[str, Schema] = {
         "every": _ref("positive_duration"),
         "times": _integer(1, maximum=MAX_CALLS),

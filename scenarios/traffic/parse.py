@@ -32,7 +32,7 @@ from splitbrain.scenarios.traffic.generators import (
     by_name,
 )
 from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic, request_parsers, workloads
-from splitbrain.scenarios.traffic.spec import COMMANDS, ScriptedCall, Traffic
+from splitbrain.scenarios.traffic.spec import COMMANDS, Burst, ScriptedCall, Traffic
 from splitbrain.sim.links.latency_syntax import parse_latency
 from splitbrain.sim.units import parse_duration, parse_positive_duration, parse_probability
 from splitbrain.sim.validation import (
@@ -228,7 +228,22 @@ def _client_options(retry_budget: RetryBudget | None = None, **options: Any) -> 
 
 
 def _idle_period(value: object) -> tuple[int, int]:
-    fields = Fields(value, ("from", "until"), "an idle period")
+    return _read_period(Fields(value, ("from", "until"), "an idle period"))
+
+
+def _bursts(value: object) -> tuple[Burst, ...]:
+    if not isinstance(value, list | tuple):
+        raise FieldError(value, "a list such as [{from: 2s, until: 5s, think: 10ms}]")
+    return parse_each(value, _burst)
+
+
+def _burst(value: object) -> Burst:
+    fields = Fields(value, ("from", "until", "think"), "a burst")
+    think_us = fields.read_required("think", parse_duration, 'a duration such as "10ms"')
+    return Burst(*_read_period(fields), think_us)
+
+
+def _read_period(fields: Fields) -> tuple[int, int]:
     from_us = fields.read_required("from", parse_duration, 'a time such as "2s"')
     until_us = fields.read_required("until", parse_duration, 'a time such as "5s"')
     fields.raise_errors()
@@ -275,6 +290,7 @@ _KEYS: Keys = {
     "client": ("options", partial(_options, keys=_CLIENT, what="a client", make=_client_options)),
     "pinned": ("pinned", parse_flag),
     "idle": ("idle", _idle_period),
+    "bursts": ("bursts", _bursts),
     "calls": ("calls", parse_calls),
     "also": ("also", parse_calls),
 }
@@ -293,7 +309,7 @@ _COMMAND_SOURCE = ("machine", "workload")
 # key -> (another key, the value that it must have for the first key to apply)
 _ONLY_WITH = {
     **dict.fromkeys(("rate", "arrivals"), ("loop", "open")),
-    "think": ("loop", "closed"),
+    **dict.fromkeys(("think", "bursts"), ("loop", "closed")),
     "unique": ("machine", "kv"),
     **dict.fromkeys(("balance", "amount"), ("machine", "bank")),
 }

@@ -325,8 +325,13 @@ class _ClosedLoop(ClientLoop):
     waits_for_restart = False
 
     def pause(self) -> int:
-        """Draw the client's think time, in µs."""
-        return self.think()
+        """Draw the client's think time, in µs. A burst that begins meanwhile cuts it short."""
+        pause_us = self.think()
+        for burst in self.traffic.bursts:
+            now = max(self.cluster.now, self.traffic.from_us)  # the first pause starts at `from`
+            if now < burst.until_us:
+                pause_us = min(pause_us, max(burst.from_us - now, burst.think_us))
+        return pause_us
 
     def after_call(self, up: bool) -> None:
         """Wait for the operation to complete, or for the client to restart if it is down."""

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, fields, replace
 from enum import Enum
 from fractions import Fraction
 from random import Random
-from typing import Any, Literal, TypeVar
+from typing import Any, Literal, NamedTuple, TypeVar
 
 from splitbrain.protocols import machines
 from splitbrain.protocols.clients.policy import ClientOptions
@@ -34,7 +34,8 @@ class WorkItem:
     The first call is at ``at_us``. There are ``times`` calls in total, ``every_us`` apart.
 
     The target is ``node`` if set, otherwise the first live node with ``role`` at the time of the
-    call, otherwise a random node. ``{i}`` in string arguments becomes the call's number, from 1.
+    call, otherwise the first node that is running then if ``is_at_first_running``, otherwise a
+    random node. ``{i}`` in string arguments becomes the call's number, from 1.
     An ``optional`` administrative operation may fail in every call without making the run unknown.
     """
 
@@ -46,6 +47,7 @@ class WorkItem:
     times: int = 1
     role: str | None = None
     optional: bool = False
+    is_at_first_running: bool = False
 
     @property
     def last_us(self) -> int:
@@ -83,6 +85,14 @@ def _plain(value: object) -> object:
     return value.name.lower() if isinstance(value, Enum) else value
 
 
+class Burst(NamedTuple):
+    """A period in which the clients of a closed loop think for at most ``think_us``."""
+
+    from_us: int
+    until_us: int
+    think_us: int
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Traffic(Commands):
     """Settings for generated client load. Invalid values raise FieldErrors.
@@ -97,6 +107,7 @@ class Traffic(Commands):
         from_us: Start time of the traffic.
         until_us: Time after which no operation is invoked; None for the end of the run.
         idle: The start and end of a period in which no operation is generated, or None.
+        bursts: For a closed loop, the periods with a shorter think time.
         options: The clients' timeout, retry and queueing policy.
         pinned: Whether client i uses only server i, wrapping around if there are more clients.
         calls: Scripted calls that replace the loop.
@@ -116,6 +127,7 @@ class Traffic(Commands):
     also: tuple[ScriptedCall, ...] = ()
     pinned: bool = False
     idle: tuple[int, int] | None = None
+    bursts: tuple[Burst, ...] = ()
 
     def __post_init__(self) -> None:
         try:
@@ -204,4 +216,9 @@ def postponed_load(traffic: T, by_us: int) -> T:
     """Return traffic whose generated operations start and end later."""
     until_us = None if traffic.until_us is None else traffic.until_us + by_us
     idle = traffic.idle and (traffic.idle[0] + by_us, traffic.idle[1] + by_us)
-    return replace(traffic, from_us=traffic.from_us + by_us, until_us=until_us, idle=idle)
+    bursts = tuple(
+        Burst(burst.from_us + by_us, burst.until_us + by_us, burst.think_us)
+        for burst in traffic.bursts
+    )
+    from_us = traffic.from_us + by_us
+    return replace(traffic, from_us=from_us, until_us=until_us, idle=idle, bursts=bursts)

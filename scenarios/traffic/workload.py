@@ -25,9 +25,11 @@ from splitbrain.sim.validation import (
     unknown_name_error,
 )
 
-# (node, role), of which at most one is set. With neither, a random node is the target.
+# (node, role), of which at most one is set. With neither, the run chooses the node.
 WorkloadTarget = tuple[NodeId | None, str | None]
 MAX_CALLS = 1_000_000
+FIRST_RUNNING = {"first": "running"}
+"""The target that selects the first node that is neither down nor paused."""
 _KEYS = ("at", "every", "times", "node", "invoke", "with", "optional")
 _ITEM = "a mapping such as {at: 1s, node: n1, invoke: Publish, with: {rumor: r1}}"
 
@@ -124,6 +126,7 @@ def _parse_item(
         times=times,
         role=role,
         optional=optional,
+        is_at_first_running=value["node"] == FIRST_RUNNING,
     )
 
 
@@ -133,8 +136,9 @@ def _parse_node(
     roles: tuple[str, ...],
     kinds: Mapping[str, tuple[NodeId, ...]],
 ) -> WorkloadTarget:
-    """Parse a workload entry's target into (node, role); (None, None) means a random node."""
-    if value == {"random": 1} and not isinstance(value["random"], bool):
+    """Parse a workload entry's target into (node, role), or (None, None) if it is neither."""
+    is_random = value == {"random": 1} and not isinstance(value["random"], bool)
+    if is_random or value == FIRST_RUNNING:
         return None, None
     role = value.get("role") if isinstance(value, Mapping) and len(value) == 1 else value
     is_node = isinstance(value, str) and nodes is not None and value in nodes
@@ -247,6 +251,8 @@ def schedule(cluster: Cluster, workload: Sequence[WorkItem], kinds: Kinds) -> No
         node = item.node
         if not node and item.role:
             node = _node_with_role(cluster, nodes, item.role)
+        if item.is_at_first_running:
+            node = _first_running(cluster, nodes)
         if not node:
             node = cluster.streams["workload"].choice(nodes)
         cluster.invoke(node, call_of(item, operation, number))
@@ -264,6 +270,11 @@ def schedule(cluster: Cluster, workload: Sequence[WorkItem], kinds: Kinds) -> No
 def _node_with_role(cluster: Cluster, nodes: Sequence[NodeId], role: str) -> NodeId | None:
     """Return the first live node that has ``role``, or None."""
     return next(iter(nodes_with_role(cluster, nodes, role)), None)
+
+
+def _first_running(cluster: Cluster, nodes: Sequence[NodeId]) -> NodeId | None:
+    running = (name for name in nodes if cluster.nodes[name].up and not cluster.nodes[name].paused)
+    return next(running, None)
 
 
 def call_of(item: WorkItem, cls: type, number: int) -> object:

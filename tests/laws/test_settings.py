@@ -153,6 +153,7 @@ TRAFFIC = {
     "client": Sample({"timeout": "2ms"}),
     "pinned": Sample(True),
     "idle": Sample({"from": "800ms", "until": "1200ms"}),
+    "bursts": Sample([{"from": "800ms", "until": "1200ms", "think": "5ms"}]),
     "calls": Sample(CALL),
     "also": Sample(CALL),
 }

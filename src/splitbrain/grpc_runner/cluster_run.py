@@ -180,6 +180,9 @@ class ClusterExecution:
         if node is None and item.role is not None:
             node = next(iter(await self.lookout.resolve((Target("role", item.role),))), None)
         nodes = nodes_handling(self.scenario.kinds, type(call))
+        if item.is_at_first_running:
+            states = self.conditions.of
+            node = next((one for one in nodes if states[one].up and not states[one].still), None)
         self.invoke(node or self.streams["workload"].choice(nodes), call)
 
     async def _wait_until_end(self, progress: Progress | None) -> None:
