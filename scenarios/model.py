@@ -78,6 +78,7 @@ class Completion:
         assumed: The sections that were added or changed.
         omitted: The protocol's guarantees that are not checked.
         derived_bounds: The checks that must not hold unless the run reaches their deadline.
+        notes: What a user would not expect of the assumed activity.
     """
 
     written: Mapping[str, Any]
@@ -85,11 +86,13 @@ class Completion:
     assumed: Mapping[str, Any]
     omitted: tuple[Omission, ...]
     derived_bounds: tuple[CheckSpec, ...]
+    notes: tuple[str, ...] = ()
 
     def to_json(self) -> dict[str, Any]:
         """Return the keys that ``--json`` adds for a short scenario."""
         not_checked = [omission._asdict() for omission in self.omitted]
-        return {"assumed": dict(self.assumed), "not_checked": not_checked}
+        notes = {"assumed_notes": list(self.notes)} if self.notes else {}
+        return {"assumed": dict(self.assumed), "not_checked": not_checked, **notes}
 
 
 @dataclass(frozen=True, slots=True)

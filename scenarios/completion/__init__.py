@@ -27,6 +27,7 @@ In reading order:
 * `guarantees` defines what a protocol promises under those conditions. `raft_guarantees` and its
   three siblings derive that, and `detector_bounds` finds the time bounds of a failure detector.
 * `auto_checks` merges the guarantees with the checks that the scenario lists.
-* `activity` gives a protocol something to do, and `default_size` chooses nodes and duration.
+* `client_traffic`, `rumor_sources` and `transactions` give a protocol something to do, with the
+  helpers in `activity`. `default_size` chooses nodes and duration.
 * `unbounded_checks` edits the entries of ``checks``, and `sweeps` sums up a sweep's points.
 """

@@ -50,11 +50,16 @@ def _named_nodes(value: object, path: tuple[str | int, ...]) -> Iterator[NamedNo
 
 
 def default_duration_us(
-    scenario: Scenario, conditions: Conditions, guarantees: Iterable[Guarantee], has_nemesis: bool
+    scenario: Scenario,
+    conditions: Conditions,
+    guarantees: Iterable[Guarantee],
+    has_nemesis: bool,
+    activity_bounds: int = 0,
 ) -> int:
     """Return a duration that leaves the protocol the time to recover from the last fault.
 
     A guarantee that cannot be checked counts too, so that the report still shows the recovery.
+    The assumed activity needs the run to outlast that fault by ``activity_bounds`` time bounds.
     """
     bounds_us = [guarantee.bound_us for guarantee in guarantees if guarantee.is_in_auto]
     bound_us = max([*bounds_us, Needs.of(scenario.checks).bound_us])
@@ -65,6 +70,8 @@ def default_duration_us(
         planned_us += [call.at_us for call in (*traffic.calls, *traffic.also)]
     # What must hold from a deadline on is watched for half as long again.
     duration_us = max(planned_us) + bound_us * 3 // 2
+    if scenario.release.fits_activity_to_faults:
+        duration_us = max(duration_us, conditions.faults_end_us + activity_bounds * bound_us)
     if conditions.has_open_end:  # the event or the messages that a fault waits for may come late
         duration_us *= 2
     if has_nemesis:

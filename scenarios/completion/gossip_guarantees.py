@@ -13,6 +13,7 @@ from splitbrain.scenarios.completion.guarantees import (
     first_reason,
     unmodelled_parameters,
 )
+from splitbrain.scenarios.completion.rumor_sources import first_running_survives
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.traffic.spec import WorkItem
 
@@ -70,6 +71,9 @@ def _rumors_survive(scenario: Scenario, site: Any, conditions: Conditions) -> bo
     for item in scenario.workload:
         calls_by_rumor.setdefault(repr(item.arguments), []).append(item)
     for calls in calls_by_rumor.values():
+        chosen_us = (item.last_us for item in calls if item.is_at_first_running)
+        if any(first_running_survives(at_us, scenario, conditions) for at_us in chosen_us):
+            continue
         sources = dict.fromkeys(
             item.node
             for item in calls

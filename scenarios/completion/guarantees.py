@@ -72,6 +72,11 @@ def activity_for(scenario: Scenario, profile: Profile, conditions: Conditions) -
     return {profile.activity_key: _function(profile.activity)(scenario, conditions)}
 
 
+def activity_notes(scenario: Scenario, profile: Profile) -> tuple[str, ...]:
+    """Return what the report should say about the section that `activity_for` gave a scenario."""
+    return tuple(_function(profile.activity_notes)(scenario)) if profile.activity_notes else ()
+
+
 def _function(path: str) -> Callable[..., Any]:
     module, name = path.split(":")
     function: Callable[..., Any] = getattr(import_module(f"{__package__}.{module}"), name)

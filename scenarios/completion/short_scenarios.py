@@ -13,15 +13,15 @@ from pathlib import Path
 from typing import Any
 
 from splitbrain.scenarios.checks.deadline_advice import deadline_us
-from splitbrain.scenarios.completion.activity import CLIENTS
 from splitbrain.scenarios.completion.auto_checks import complete_checks
+from splitbrain.scenarios.completion.client_traffic import CLIENTS
 from splitbrain.scenarios.completion.conditions import Conditions, conditions_of, repeats_until_end
 from splitbrain.scenarios.completion.default_size import (
     default_duration_us,
     default_nodes,
     last_named_node,
 )
-from splitbrain.scenarios.completion.guarantees import activity_for, guarantees_of
+from splitbrain.scenarios.completion.guarantees import activity_for, activity_notes, guarantees_of
 from splitbrain.scenarios.completion.unbounded_checks import lacks_bound, split_entry, with_bound
 from splitbrain.scenarios.model import AUTO, Completion, Scenario, has_auto
 from splitbrain.scenarios.process.profiles import Profile, profile_of
@@ -78,7 +78,9 @@ def _complete(written: Raw, data: Raw, profile: Profile, source: Path | None) ->
         data["traffic"] = {"clients": CLIENTS}  # until we know more, for faults that name a client
     # The bounds decide the duration, and that decides the activity, on which a guarantee may rest.
     if "duration" not in data:
-        data["duration"] = format_duration(_default_duration_us(data, profile, source))
+        activity_bounds = profile.activity_bounds if supplies_activity else 0
+        duration_us = _default_duration_us(data, profile, source, activity_bounds)
+        data["duration"] = format_duration(duration_us)
     draft = _read_draft(data, profile, source)
     conditions = conditions_of(draft)
     if supplies_activity:
@@ -104,6 +106,7 @@ def _complete(written: Raw, data: Raw, profile: Profile, source: Path | None) ->
         assumed={key: assumed[key] for key in sorted(assumed, key=_report_order)},
         omitted=tuple(omitted),
         derived_bounds=tuple(scenario.checks[index] for index in derived),
+        notes=activity_notes(draft, profile) if supplies_activity else (),
     )
     return replace(scenario, raw=raw, completion=completion)
 
@@ -174,7 +177,9 @@ def _with_few_repetitions(entry: Any) -> Any:
     return {**entry, count_key: _REPETITIONS}
 
 
-def _default_duration_us(data: Raw, profile: Profile, source: Path | None) -> int:
+def _default_duration_us(
+    data: Raw, profile: Profile, source: Path | None, activity_bounds: int
+) -> int:
     draft = _read_draft(data, profile, source)
     # The faults of `nemesis: auto` fill the duration, and it adds the time to recover by itself.
     if draft.nemesis == AUTO:
@@ -185,7 +190,9 @@ def _default_duration_us(data: Raw, profile: Profile, source: Path | None) -> in
         replace(guarantee, is_in_auto=True) if guarantee.check in listed else guarantee
         for guarantee in guarantees_of(draft, profile, conditions)
     ]
-    duration_us = default_duration_us(draft, conditions, guarantees, "nemesis" in data)
+    duration_us = default_duration_us(
+        draft, conditions, guarantees, "nemesis" in data, activity_bounds
+    )
     if isinstance(nemesis := data.get("nemesis"), Mapping) and "stop" not in nemesis:
         with suppress(FieldError):  # reported when the nemesis is parsed
             times_us = [parse_duration(nemesis.get(key, "0s")) for key in ("start", "heal_at")]

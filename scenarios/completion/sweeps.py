@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from splitbrain.scenarios.completion.rumor_sources import count_sources, describe_varying_sources
 from splitbrain.scenarios.model import Completion, Omission, Scenario
 
 _VARIES = "(derived for each point)"
@@ -37,4 +38,24 @@ def common_completion(
     ]
     if not assumed:
         return None
-    return Completion(raw, raw, assumed, tuple(omitted), derived_bounds=())
+    notes = _common_notes(points, completions)
+    return Completion(raw, raw, assumed, tuple(omitted), derived_bounds=(), notes=notes)
+
+
+def _common_notes(
+    points: Mapping[str, Scenario], completions: Mapping[str, Completion]
+) -> tuple[str, ...]:
+    """Return one note on the assumed activity: that it distorts the comparison, or a point's."""
+    sources = {
+        name: count_sources(points[name])
+        for name, completion in completions.items()
+        if "workload" in completion.assumed
+    }
+    if len(set(sources.values())) > 1:
+        return (describe_varying_sources(sources, points[next(iter(sources))]),)
+    noted = {name: completion.notes for name, completion in completions.items() if completion.notes}
+    if not noted:
+        return ()
+    name, notes = next(iter(noted.items()))
+    is_common = all(noted.get(other) == notes for other in points)
+    return notes if is_common else tuple(f"with {name}, {note}" for note in notes)

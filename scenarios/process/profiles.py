@@ -29,6 +29,9 @@ class Profile:
         activity_key: The section of a scenario that gives it something to do, if it needs one.
         activity: The function that returns that section, named like ``guarantees``. It takes the
             scenario and its `Conditions`.
+        activity_notes: The function that yields what a user would not expect of that section.
+            It takes the scenario that has the section.
+        activity_bounds: For how many time bounds that section needs a run to outlast the faults.
         needed_parameters: The parameters without which a guarantee does not hold, as a scenario
             would write them.
         companion_parameters: Further defaults, for a scenario that gets the needed parameters.
@@ -40,6 +43,8 @@ class Profile:
     checks_with_bounds: tuple[str, ...] = ()
     activity_key: str = ""
     activity: str = ""
+    activity_notes: str = ""
+    activity_bounds: int = 0
     needed_parameters: Mapping[str, Any] = field(default_factory=dict)
     companion_parameters: Mapping[str, Any] = field(default_factory=dict)
 
@@ -75,7 +80,8 @@ PROFILES = (
         guarantees="gossip_guarantees:gossip_guarantees",
         checks_with_bounds=("delivered-to-all",),
         activity_key="workload",
-        activity="activity:rumor_workload",
+        activity="rumor_sources:rumor_workload",
+        activity_notes="rumor_sources:rumor_notes",
         # By default a site loses interest, and a partition can then end a rumor.
         needed_parameters={"k": None},
         companion_parameters={"mode": "push-pull"},
@@ -86,14 +92,17 @@ PROFILES = (
         guarantees="raft_guarantees:raft_guarantees",
         checks_with_bounds=("eventual-leader", "progress"),
         activity_key="traffic",
-        activity="activity:raft_traffic",
+        activity="client_traffic:raft_traffic",
     ),
     Profile(
         "two-phase-commit",
         f"{_PACKAGE}commit.two_phase:TwoPhaseCommit",
         guarantees="commit_guarantees:commit_guarantees",
         activity_key="workload",
-        activity="activity:transaction_workload",
+        activity="transactions:transaction_workload",
+        activity_notes="transactions:transaction_notes",
+        # One bound ends every doubt, two more show the service, and the last transaction gets one.
+        activity_bounds=4,
     ),
 )
 _BY_CLASS = {profile.process: profile for profile in PROFILES}

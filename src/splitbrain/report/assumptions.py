@@ -33,6 +33,8 @@ def completion_lines(completion: Completion | None, *, is_brief: bool = False) -
     yield from _omission_lines(completion.omitted)
     if completion.assumed.get("checks") == []:
         yield "  A check that you list yourself, with its `bound` if it has one, is never left out."
+    for note in completion.notes:
+        yield from _wrapped(f"note: {note}", "")
     heading = "assumed:"
     if completion.written.get("nemesis") == AUTO:
         heading = "assumed, before `nemesis: auto` fits the duration and the load to each seed:"

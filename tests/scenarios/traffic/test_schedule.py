@@ -173,3 +173,24 @@ def test_clients_with_a_short_deadline_leave_a_dead_leader() -> None:
         from_value({**traffic_scenario([]), "traffic": traffic, "faults": [crash]}), 1
     )
     assert all(times_answered(run.cluster, client)[-1] > 2_500 * MS for client in ("c1", "c2"))
+
+
+def test_a_burst_shortens_the_think_time_and_wakes_a_thinking_client() -> None:
+    burst = {"from": "1500ms", "until": "1600ms", "think": "40ms"}
+    cluster = run({"think": "1s", "bursts": [burst], "until": "3s"})
+    # A round trip takes 10 ms. The reply at 1610 ms is the first after the burst.
+    assert times(cluster) == [1000 * MS, 1500 * MS, 1550 * MS, 1600 * MS, 2610 * MS]
+
+
+@pytest.mark.parametrize(
+    ("traffic", "path"),
+    [
+        ({"bursts": {"from": "1s"}}, "bursts"),
+        ({"bursts": [{"from": "1s", "until": "2s"}]}, r"bursts\[0\]\.think"),
+        ({"bursts": [{"from": "2s", "until": "1s", "think": "1ms"}]}, r"bursts\[0\]\.until"),
+        ({"bursts": [], "loop": "open", "rate": "5/s"}, "only with loop: closed"),
+    ],
+)
+def test_an_invalid_burst_is_refused(traffic, path) -> None:
+    with pytest.raises(ValueError, match=path):
+        run(traffic)

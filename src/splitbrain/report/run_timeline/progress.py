@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from splitbrain._runtime.text import pluralize
@@ -60,7 +60,9 @@ def spread_facts(record: RunRecord) -> Iterator[Fact]:
         for rumor in record.facts.rumors.values()
         for arrival in rumor.arrivals.values()
     }
+    sources_by_rumor = _find_sources(record)
     for position, (at_us, node, seen, _) in enumerate(record.honest):
+        sources: Mapping[str, int] = {}
         if seen in STOPS and node in receivers:
             down.add(node)
         elif seen in (NodeEvent.RECOVER, NodeEvent.JOIN):
@@ -69,6 +71,7 @@ def spread_facts(record: RunRecord) -> Iterator[Fact]:
             update_id = repr(as_data(rumor.value))
             name = f"the rumor {_format_rumor(rumor.value)}"
             update = updates.setdefault(update_id, _Update(at_us, name, is_delete=False))
+            sources = sources_by_rumor[str(rumor.value)]
         elif documented_kind(seen, ["Updated"]) and seen.writer:
             key = format_value(seen.key)
             update_id = f"{seen.writer} {key} {seen.version}"
@@ -91,8 +94,17 @@ def spread_facts(record: RunRecord) -> Iterator[Fact]:
         live_reached = len(nodes) - len(nodes & down)
         live_total = len(receivers) - len(down)
         is_complete = live_reached == live_total
-        if is_start:
-            text = f"starts at {node}{_format_side(record, node, at_us)}"
+        named: tuple[str, ...] = (node,)
+        if is_start or node in sources:
+            # The first of an instant's sources names them all.
+            named = tuple(source for source in sources if sources[source] == at_us) or named
+            if node != named[0]:
+                continue
+            side = _format_side(record, node, at_us) if len(named) == 1 else ""
+            where = format_nodes(named) + side
+            text = f"starts at {where}" if is_start else f"is also published at {where}"
+            if len(named) > 1:
+                text += f" ({len(named)} sources)"
         else:
             share = f"all {live_total}" if is_complete else f"{live_reached} of {live_total}"
             text = f"reaches {share} live nodes" if down else f"reaches {share} nodes"
@@ -100,9 +112,9 @@ def spread_facts(record: RunRecord) -> Iterator[Fact]:
             at_us,
             "spread",
             _describe_spread,
-            (node,),
+            named,
             f"{update.name} {text}",
-            key=(update_id, is_start),
+            key=(update_id, is_start or node in sources),
             label=update_id,
             data=is_complete,
         )
@@ -114,9 +126,25 @@ def is_running_count(facts: Sequence[Fact]) -> bool:
 
 
 def find_origins(record: RunRecord) -> list[tuple[int, str]]:
-    """Return when and where each rumor started."""
-    origins = (next(iter(rumor.arrivals.values())) for rumor in record.facts.rumors.values())
-    return [(origin.at_us, origin.node) for origin in origins]
+    """Return when and where each rumor started, in order. A rumor may have several sources."""
+    by_rumor = _find_sources(record).values()
+    return sorted((at_us, node) for sources in by_rumor for node, at_us in sources.items())
+
+
+def _find_sources(record: RunRecord) -> dict[str, dict[str, int]]:
+    """Return, by rumor, when its first node learned it, and each that learned it from a call."""
+    published = {
+        (operation.node, operation.completed_us, str(field_of(operation.call, "rumor")))
+        for operation in record.history
+    }
+    return {
+        text: {
+            node: arrival.at_us
+            for place, (node, arrival) in enumerate(rumor.arrivals.items())
+            if place == 0 or (node, arrival.at_us, text) in published
+        }
+        for text, rumor in record.facts.rumors.items()
+    }
 
 
 def _format_side(record: RunRecord, node: str, at: int) -> str:

@@ -1,0 +1,141 @@
+"""The transactions that ``checks: auto`` gives two-phase commit.
+
+They serve two purposes, which need different keys. The *steady* ones measure: the share that
+commits, the number of messages, the length of an outage. Each has keys of its own, or one lost
+message would abort all that begin while its locks are held. The others find bugs. They share the
+key ``x`` of each participant, so that each reads what the one before has left behind.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Any
+
+from splitbrain._runtime.text import pluralize
+from splitbrain.protocols.values import MS, NodeId
+from splitbrain.scenarios.checks.deadline_advice import round_up
+from splitbrain.scenarios.completion.activity import longest_bound_us
+from splitbrain.scenarios.completion.conditions import Conditions
+from splitbrain.scenarios.model import Scenario
+from splitbrain.sim.units import format_duration
+
+Raw = dict[str, Any]
+
+MAX_PARTICIPANTS = 32
+_STEADY = 40
+_MAX_AIMED = 3  # the transactions that are timed to meet a fault
+_LATE = 3  # the transactions on the shared keys after the faults
+_ANY_NODE = {"random": 1}
+# The counts under a nemesis, which `nemesis: auto` may triple.
+_STEADY_UNDER_NEMESIS, _RARE, _FREQUENT = 8, 5, 17
+_MAX_LOCAL = 4  # the participants that also update their own key
+_MAX_PARTICIPANTS_IN_0_9, _STEADY_IN_0_9 = 6, 8
+
+
+def transaction_workload(scenario: Scenario, conditions: Conditions) -> list[Raw]:
+    """Return the section ``workload`` for two-phase commit."""
+    if not scenario.release.fits_activity_to_faults:
+        return _workload_of_0_9(scenario, conditions)
+    coordinator = scenario.nodes[0]
+    participants = _participants(scenario, MAX_PARTICIPANTS)
+    bound_us = longest_bound_us(scenario, conditions)
+    # The last transaction gets a time bound to be decided. If the run is too short for that, it
+    # gets half of the time that follows the faults.
+    midway_us = (min(conditions.faults_end_us, scenario.duration_us) + scenario.duration_us) // 2
+    last_us = min(max(scenario.duration_us - bound_us, midway_us), scenario.duration_us - 1)
+
+    count = _STEADY if scenario.nemesis is None else _STEADY_UNDER_NEMESIS
+    steady = _series(last_us // count, last_us, count)
+    workload = [steady | _increment(coordinator, participants, "k{i}")]
+    if scenario.nemesis is None:
+        settled_us = conditions.faults_end_us + bound_us  # no transaction is in doubt any more
+        late_us = settled_us if settled_us < last_us else last_us // _LATE
+        schedules = [{"at": "0s"}, *_aimed(scenario, conditions), _series(late_us, last_us, _LATE)]
+    else:
+        workload += _contending(participants, last_us)
+        schedules = [_series(0, last_us, _FREQUENT), *_aimed(scenario, conditions)]
+    return workload + [times | _increment(coordinator, participants, "x") for times in schedules]
+
+
+def transaction_notes(scenario: Scenario) -> Iterator[str]:
+    """Say what a scenario with the assumed transactions leaves untested."""
+    count = len(scenario.workload[0].arguments["read"])
+    if (idle := len(scenario.nodes) - 1 - count) > 0:
+        yield (
+            f"the assumed transactions have {count} participants, which is their limit, so "
+            f"{pluralize(idle, 'node')} will stay idle. To use more, write a `workload`"
+        )
+    if scenario.nemesis is not None:
+        yield (
+            "all seeds have the same options. `splitbrain fuzz fuzz-two-phase-commit` also draws "
+            "those, such as `cooperative`, and checks more invariants"
+        )
+
+
+def _participants(scenario: Scenario, limit: int) -> list[NodeId]:
+    """Return all nodes but the first, or in a large cluster above all those that faults name."""
+    coordinator, *others = scenario.nodes
+    targets = (target for fault in scenario.faults for target in getattr(fault, "targets", ()))
+    named = {target.name for target in targets}
+    chosen = set(sorted(others, key=lambda node: node not in named)[:limit])
+    return [node for node in others if node in chosen] or [coordinator]
+
+
+def _series(first_us: int, last_us: int, times: int) -> Raw:
+    """Return the keys of an entry whose calls are evenly spaced, in whole ms where possible."""
+    every_us = (last_us - first_us) // (times - 1)
+    if every_us == 0:
+        return {"at": format_duration(first_us)}
+    if every_us >= MS:
+        first_us, every_us = first_us // MS * MS, every_us // MS * MS
+    return {"at": format_duration(first_us), "every": format_duration(every_us), "times": times}
+
+
+def _transact(coordinator: object, **arguments: object) -> Raw:
+    return {"node": coordinator, "invoke": "Transact", "with": arguments}
+
+
+def _increment(coordinator: object, participants: Sequence[NodeId], name: str) -> Raw:
+    keys = [f"{node}/{name}" for node in participants]
+    return _transact(coordinator, read=keys, add=dict.fromkeys(keys, 1))
+
+
+def _aimed(scenario: Scenario, conditions: Conditions) -> list[Raw]:
+    """Begin a transaction so that its votes are on their way when one of the first faults starts.
+
+    A transaction takes milliseconds, so a fault would otherwise miss it.
+    """
+    network = conditions.network
+    lead_us = 3 * (network.fastest_us + network.slowest_us) // 4
+    starts_us = sorted({fault.at_us for fault in scenario.faults if fault.after is None})
+    aimed_us = [at_us - lead_us for at_us in starts_us if at_us > lead_us]
+    return [{"at": format_duration(at_us)} for at_us in aimed_us[:_MAX_AIMED]]
+
+
+def _contending(participants: Sequence[NodeId], last_us: int) -> list[Raw]:
+    """Return transactions of other coordinators, which meet the locks of those on ``x``."""
+    # Only read locks keep these two from both committing, which would be write skew.
+    first, last = participants[0], participants[-1]
+    a, b = f"{first}/a", f"{last}/b"
+    rarely = _series(0, last_us, _RARE)
+    workload = [
+        rarely | _transact(first, read=[a], add={b: 1}),
+        rarely | _transact(last, read=[b], add={a: 1}),
+        rarely | _transact(dict(_ANY_NODE), read=[f"{node}/x" for node in participants]),
+    ]
+    # A transaction on a node's own key needs no message. So it can commit while that node is cut
+    # off from the coordinator of another one, whose locks must then stop it.
+    often = _series(0, last_us, _FREQUENT)
+    return workload + [often | _increment(node, [node], "x") for node in participants[:_MAX_LOCAL]]
+
+
+def _workload_of_0_9(scenario: Scenario, conditions: Conditions) -> list[Raw]:
+    """Return transactions that all write the same keys, until the faults or half the run end."""
+    participants = _participants(scenario, _MAX_PARTICIPANTS_IN_0_9)
+    call = _increment(scenario.nodes[0], participants, "x")
+    busy_us = min(max(conditions.faults_end_us, scenario.duration_us // 2), scenario.duration_us)
+    min_every_us = 8 * conditions.network.slowest_us
+    every_us = round_up(max(busy_us // _STEADY_IN_0_9, min_every_us), digits=1)
+    times = min(busy_us // every_us + 2, (scenario.duration_us - 1) // every_us + 1)
+    steady = {"at": "0s", "every": format_duration(every_us), "times": times}
+    return [schedule | call for schedule in (steady, *_aimed(scenario, conditions))]
