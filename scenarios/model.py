@@ -68,6 +68,13 @@ class Omission(NamedTuple):
     why: str
 
 
+class DerivedCheck(NamedTuple):
+    """A check whose time bound the loader derived, and the ids of the rules that have the bound."""
+
+    spec: CheckSpec
+    rules: tuple[str, ...]
+
+
 @dataclass(frozen=True, slots=True)
 class Completion:
     """What the loader added to a short scenario; see :mod:`splitbrain.scenarios.completion`.
@@ -79,6 +86,7 @@ class Completion:
         omitted: The protocol's guarantees that are not checked.
         derived_bounds: The checks that must not hold unless the run reaches their deadline.
         notes: What a user would not expect of the assumed activity.
+        derived_checks: All checks with a derived bound.
     """
 
     written: Mapping[str, Any]
@@ -87,6 +95,7 @@ class Completion:
     omitted: tuple[Omission, ...]
     derived_bounds: tuple[CheckSpec, ...]
     notes: tuple[str, ...] = ()
+    derived_checks: tuple[DerivedCheck, ...] = field(default=(), kw_only=True)
 
     def to_json(self) -> dict[str, Any]:
         """Return the keys that ``--json`` adds for a short scenario."""

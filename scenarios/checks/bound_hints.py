@@ -10,6 +10,7 @@ from splitbrain.sim.validation import FieldError
 
 _BOUND_KEYS = ("bound", "within", "timeout", "deadline", "max")
 _LAST_FAULT = "the end of the last fault, such as a recovery or a heal"
+_LAST_ADVANCE = "a follower's last advance or the end of the last fault, whichever is later"
 _ORIGINS = {
     "eventual-leader": _LAST_FAULT,
     "eventual-strong-accuracy": _LAST_FAULT,
@@ -23,7 +24,8 @@ _ORIGINS = {
     "delivered-to-all": "the rumor's start or the end of the last fault, whichever is later",
     "reliable-broadcast": "the broadcast or the end of the last fault, whichever is later",
     "all-reduce": "a rank's entry into each collective",
-    "raft-logs": "a follower's last advance or the end of the last fault, whichever is later",
+    "raft-logs": _LAST_ADVANCE,
+    "replicated-log": _LAST_ADVANCE,
     "atomic-commit": "the transaction's start or the end of the last fault, whichever is later",
 }
 

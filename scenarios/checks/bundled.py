@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import replace
 from functools import partial
 from importlib import import_module
+from typing import TYPE_CHECKING
 
 from splitbrain.protocols.contract import declaration_of
 from splitbrain.scenarios.checks import (
@@ -16,6 +17,7 @@ from splitbrain.scenarios.checks import (
     training,
 )
 from splitbrain.scenarios.checks.broadcast import check_reliable_broadcast, order_checker
+from splitbrain.scenarios.checks.catch_up import OPTIONAL_CATCH_UP, with_catch_up_of_classes
 from splitbrain.scenarios.checks.checker_inputs import stable_from
 from splitbrain.scenarios.checks.commit import (
     SUCCESSES,
@@ -23,6 +25,7 @@ from splitbrain.scenarios.checks.commit import (
     check_atomic_transactions,
     parse_may_block,
 )
+from splitbrain.scenarios.checks.commit_readings import CommitReadings
 from splitbrain.scenarios.checks.convergence import converged, watch_field
 from splitbrain.scenarios.checks.definition import Check, Checker, Parameters, monitor_key
 from splitbrain.scenarios.checks.failure_detectors import (
@@ -66,10 +69,14 @@ from splitbrain.sim.check import (
 from splitbrain.sim.check.catch_up import CATCH_UP
 from splitbrain.sim.check.consistency_models import MODELS, weaker_models
 from splitbrain.sim.check.liveness import PROGRESS
-from splitbrain.sim.check.result import Obligation
+from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.check.workloads import jobs
 from splitbrain.sim.units import parse_probability
 from splitbrain.sim.validation import parse_flag
+
+if TYPE_CHECKING:
+    from splitbrain.scenarios.runs.result import RunResult
+    from splitbrain.sim.cluster import Cluster
 
 # Every run imports this table, so the large checkers are imported only when they are needed.
 _replicated_log = partial(import_module, "splitbrain.sim.check.replicated_log")
@@ -80,6 +87,17 @@ _maelstrom = partial(import_module, "splitbrain.scenarios.checks.maelstrom")
 def _from_monitor(check: str) -> Checker:
     """Return a checker that reads its result from the check's runtime monitor."""
     return lambda run, p: run.attached[monitor_key(check, p)].result()
+
+
+def _watch_replicated_log(cluster: Cluster, p: Parameters) -> object:
+    monitor = _replicated_log().attach_log_checker(cluster)
+    cluster.get_or_create_shared_state(CommitReadings).watch(has_bound=bool(p.get("bound_us")))
+    return monitor
+
+
+def _check_replicated_log(run: RunResult, p: Parameters) -> Result:
+    safety = run.attached["replicated-log"].result()
+    return with_catch_up_of_classes(run, safety, p.get("bound_us", 0))
 
 
 def _history_check(
@@ -221,10 +239,10 @@ BUNDLED_CHECKS: dict[str, Check] = {
         Check(
             "replicated-log",
             f"all servers apply the same commands in the same order{RAFT_CLAUSE}",
-            {},
-            _from_monitor("replicated-log"),
-            lambda cluster, p: _replicated_log().attach_log_checker(cluster),
-            obligations=lambda: _replicated_log().OBLIGATIONS,
+            {"bound_us": 0},
+            _check_replicated_log,
+            _watch_replicated_log,
+            obligations=lambda: (*_replicated_log().OBLIGATIONS, OPTIONAL_CATCH_UP),
         ),
         Check(
             "always",

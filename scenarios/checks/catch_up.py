@@ -1,21 +1,27 @@
-"""The rule of ``raft-logs`` that followers catch up, and the notes if a run leaves that open."""
+"""The rule that followers catch up, and the notes if a run leaves that open.
+
+``raft-logs`` applies it to programs, and ``replicated-log`` to protocol classes.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING
 
 from splitbrain._runtime.text import pluralize
 from splitbrain.protocols.api import SECOND
+from splitbrain.protocols.contract import field_of
+from splitbrain.scenarios.checks.commit_readings import CommitReadings
 from splitbrain.scenarios.checks.deadline_advice import describe_unending_faults, round_up
-from splitbrain.scenarios.checks.deadlines import stable_from
+from splitbrain.scenarios.checks.deadlines import awaited_faults, stable_from
 from splitbrain.scenarios.runs.unchecked_logs import UNCHECKED_STALL, UNDECIDED_CATCH_UP
 from splitbrain.sim.check.catch_up import CATCH_UP, CatchUp, Stall, measure_catch_up
 from splitbrain.sim.check.commit_progress import CommitProgress
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.node_stops import collect_stops
-from splitbrain.sim.check.result import Ok, Result
+from splitbrain.sim.check.result import Obligation, Ok, Result, Violated
 from splitbrain.sim.check.watched_logs import NAME, Reading
 from splitbrain.sim.units import format_duration
 
@@ -23,25 +29,113 @@ if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
 
 _MIN_NOTED_US = 1 * SECOND  # commits may usually spread at once, and yet a retry waits for a timer
+REPLICATED_LOG = "replicated-log"
+# The other rules of `replicated-log` decide whether a run has tested enough.
+OPTIONAL_CATCH_UP = CATCH_UP._replace(if_none="", standalone=False)
 
 
 def with_catch_up(
     run: RunResult, readings: Sequence[Reading], safety: Result, bound_us: int
 ) -> Result:
-    """Add the rule `CATCH_UP` to the result of the other rules, which is no violation."""
+    """Add the rule `CATCH_UP` to the other rules of ``raft-logs``, which are not violated."""
+    if "commit" not in run.scenario.kinds.watched:
+        return _without_commit_index(safety, bound_us, NAME, "the key `commit` of `watch`")
+    read_until_us = {reading.node: run.end_us for reading in readings}
+    for node, (since_us, _) in run.attached[NAME].unread.items():
+        read_until_us[node] = since_us
+    measured = measure_catch_up(
+        readings,
+        stable_us=stable_from(run),
+        read_until_us=read_until_us,
+        stops=collect_stops(run.cluster.lifecycle),
+        are_connected=partial(_are_connected, run),
+    )
+    return _add_rule(run, readings, measured, safety, bound_us, NAME)
+
+
+def with_catch_up_of_classes(run: RunResult, safety: Result, bound_us: int) -> Result:
+    """Add the rule `CATCH_UP` to the result of the other rules of ``replicated-log``."""
+    if isinstance(safety, Violated):  # it may be the reason why a follower is stuck
+        return safety
+    record = run.cluster.get_or_create_shared_state(CommitReadings)
+    readings = record.readings
+    if not record.servers:
+        needs = "the fields `commit_index` and `role`"
+        return _without_commit_index(safety, bound_us, REPLICATED_LOG, needs)
+    if not bound_us and not _may_end_stuck(run, record):
+        return safety
+
+    # Under a fault that is never over, no bound starts. A stuck follower is still worth a note.
+    faults = awaited_faults(run)
+    endless = [fault for fault in faults if fault.over_us is None]
+    stable_us = stable_from(run)
+    if endless:
+        bound_us = 0
+        stable_us = max(fault.over_us or fault.began_us for fault in faults)
+    excused = set(record.outsiders)
+    for fault in endless:
+        if fault.fault.affects != "network":
+            excused.update(fault.usage.targets)
+
+    def is_follower(leader: str, node: str) -> bool:
+        if leader in excused or node in excused:
+            return False
+        # A server that a lasting cut keeps from the leader stops following it.
+        if endless and field_of(run.cluster.nodes[node].process, "leader") != leader:
+            return False
+        return _are_connected(run, leader, node)
+
+    measured = measure_catch_up(
+        readings,
+        stable_us=stable_us,
+        read_until_us={reading.node: run.end_us for reading in readings},
+        stops=collect_stops(run.cluster.lifecycle),
+        are_connected=is_follower,
+    )
+    return _add_rule(run, readings, measured, safety, bound_us, REPLICATED_LOG)
+
+
+def _may_end_stuck(run: RunResult, record: CommitReadings) -> bool:
+    """Return whether a live server is behind, and has long not advanced. This spares a campaign."""
+    live = [node for node in record.servers if run.cluster.nodes[node].up]
+    latest = [record.advances[node] for node in live if node in record.advances]
+    highest = max((advance.commit_index for advance in latest), default=0)
+    return any(
+        advance.commit_index < highest and run.end_us - advance.at_us > _MIN_NOTED_US
+        for advance in latest
+    )
+
+
+def _evidence_of(safety: Result) -> Evidence:
     evidence = Evidence()
     for rule, instances in safety.evaluated:
         evidence.count(rule, instances)
-    if "commit" not in run.scenario.kinds.watched:
-        if not (bound_us and isinstance(safety, Ok)):
-            return safety
-        needs = "the key `commit` of `watch`"
-        return evidence.undecided(CATCH_UP, f"the `bound` of {NAME} needs {needs}", needs)
+    return evidence
 
-    measured = _measure(run, readings)
+
+def _rule_of(check: str) -> Obligation:
+    return CATCH_UP if check == NAME else OPTIONAL_CATCH_UP
+
+
+def _without_commit_index(safety: Result, bound_us: int, check: str, needs: str) -> Result:
+    if not (bound_us and isinstance(safety, Ok)):
+        return safety
+    why = f"the `bound` of {check} needs {needs}"
+    return _evidence_of(safety).undecided(_rule_of(check), why, needs)
+
+
+def _add_rule(
+    run: RunResult,
+    readings: Sequence[Reading],
+    measured: CatchUp,
+    safety: Result,
+    bound_us: int,
+    check: str,
+) -> Result:
+    evidence, rule = _evidence_of(safety), _rule_of(check)
     overdue = [stall for stall in measured.stalls if 0 < bound_us < stall.duration_us]
     if overdue:
-        return _violate(evidence, min(overdue, key=lambda stall: stall.from_us), bound_us)
+        return _violate(evidence, rule, min(overdue, key=lambda stall: stall.from_us), bound_us)
     if not isinstance(safety, Ok):
         return safety
 
@@ -49,35 +143,27 @@ def with_catch_up(
     stuck = _find_stuck_follower(readings, measured)
     if not bound_us:
         if stuck:
-            example = "{raft-logs: {bound: 3s}}"
-            advice = f"To require that followers catch up, give the check a deadline: {example}"
-            facts[UNCHECKED_STALL] = f"{_describe_final_stall(stuck)}. {advice}"
-        return evidence.verdict(safety.why, facts)
+            facts[UNCHECKED_STALL] = f"{_describe_final_stall(stuck)}. {_advise_bound(run, check)}"
+        return replace(safety, evidence=facts)
 
-    evidence.count(CATCH_UP, sum(followed_us > bound_us for followed_us in measured.followed_us))
+    evidence.count(rule, sum(followed_us > bound_us for followed_us in measured.followed_us))
     if stuck:
         advice = _advise_duration(run, stuck.from_us + bound_us)
-        why = f"{_describe_final_stall(stuck)}. That is still within the bound of {NAME}{advice}"
+        why = f"{_describe_final_stall(stuck)}. That is still within the bound of {check}{advice}"
         facts[UNDECIDED_CATCH_UP] = why
-    elif not evidence[CATCH_UP]:
+    elif not evidence[rule]:
         if why := _describe_leader_without_commits(run, readings, bound_us):
-            return evidence.lacks(CATCH_UP, why)
+            return evidence.lacks(rule, why)
         why = _why_untested(run, bound_us)
-        facts[UNDECIDED_CATCH_UP] = f"{NAME} could not test whether followers catch up: {why}"
-    return evidence.verdict(safety.why, facts)
+        facts[UNDECIDED_CATCH_UP] = f"{check} could not test whether followers catch up: {why}"
+    return replace(evidence.verdict(safety.why, facts), skipped=safety.skipped)
 
 
-def _measure(run: RunResult, readings: Sequence[Reading]) -> CatchUp:
-    read_until_us = {reading.node: run.end_us for reading in readings}
-    for node, (since_us, _) in run.attached[NAME].unread.items():
-        read_until_us[node] = since_us
-    return measure_catch_up(
-        readings,
-        stable_us=stable_from(run),
-        read_until_us=read_until_us,
-        stops=collect_stops(run.cluster.lifecycle),
-        are_connected=partial(_are_connected, run),
-    )
+def _advise_bound(run: RunResult, check: str) -> str:
+    if unending := describe_unending_faults(run):
+        return f"No time bound applies to that, because {unending}"
+    example = f"{{{check}: {{bound: 3s}}}}"
+    return f"To require that followers catch up, give the check a deadline: {example}"
 
 
 def _are_connected(run: RunResult, first: str, second: str) -> bool:
@@ -98,7 +184,7 @@ def _are_connected(run: RunResult, first: str, second: str) -> bool:
     return True
 
 
-def _violate(evidence: Evidence, stall: Stall, bound_us: int) -> Result:
+def _violate(evidence: Evidence, rule: Obligation, stall: Stall, bound_us: int) -> Result:
     due_us = stall.from_us + bound_us
     until = "the end" if stall.is_final else _format_time(stall.until_us)
     what = (
@@ -108,7 +194,7 @@ def _violate(evidence: Evidence, stall: Stall, bound_us: int) -> Result:
     )
     nodes = stall.follower.node, stall.leader.node
     events = (stall.follower.event,)
-    return evidence.violate(CATCH_UP, what, nodes, due_us, events, fields=("commit_index",))
+    return evidence.violate(rule, what, nodes, due_us, events, fields=("commit_index",))
 
 
 def _compare_with_leader(stall: Stall, at_us: int) -> str:

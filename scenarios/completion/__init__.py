@@ -13,7 +13,7 @@ its parameters and the network, and a duration in which those bounds expire. The
       nodes: 5
       duration: 5.8s
       traffic: {clients: 3, think: 100ms, keys: 3, client: {timeout: 100ms}}
-      checks: [replicated-log, linearizable, {eventual-leader: {bound: 2.5s}},
+      checks: [{replicated-log: {bound: 1.3s}}, linearizable, {eventual-leader: {bound: 2.5s}},
         {recovers: {tolerates: auto}}]
 
 The result is ordinary scenario data. A run stores that, so a later change of these defaults cannot

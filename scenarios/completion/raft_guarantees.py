@@ -22,7 +22,10 @@ from splitbrain.scenarios.completion.guarantees import (
     unmodelled_parameters,
 )
 from splitbrain.scenarios.model import AUTO, Scenario
+from splitbrain.sim.check.catch_up import CATCH_UP
 from splitbrain.sim.units import format_duration
+
+_CATCH_UP_ROUNDS = 4  # half of the fewest that an election gets, so that a run can miss this bound
 
 
 def raft_guarantees(scenario: Scenario, server: Any, conditions: Conditions) -> Iterator[Guarantee]:
@@ -50,8 +53,11 @@ def raft_guarantees(scenario: Scenario, server: Any, conditions: Conditions) -> 
     split_vote = min(0.5, max(MIN_FAILURE, (n_nodes - 1) * rival_share))
     # One round notices the old leader's silence, and one finds the next leader.
     rounds = 2 + ceil(log(RISK) / log(split_vote))
-    election_us = rounds * (longest_us + 4 * slowest_us)
+    round_us = longest_us + 4 * slowest_us
+    election_us = rounds * round_us
     yield Guarantee("eventual-leader", election_us, unless)
+    if scenario.release.demands_service and not conditions.byzantine:
+        yield _catch_up(scenario, options, round_us, unless)
     if not unless and (options.batch_us or options.max_uncommitted):
         unless = no_bound("with `batch` or `max_uncommitted`", "without these parameters")
     if not unless and 0 < options.session_lifetime_us < scenario.duration_us:
@@ -103,6 +109,26 @@ def _why_elections_may_fail(options: Any, slowest_us: int, n_nodes: int) -> str:
     longest_us = round_up(shortest_us + spread_us, digits=2)
     timeouts = f"[{format_duration(shortest_us)}, {format_duration(longest_us)}]"
     return no_bound(circumstance, f"with `election_timeout: {timeouts}`")
+
+
+def _catch_up(scenario: Scenario, options: Any, round_us: int, unless: str) -> Guarantee:
+    """Return for how long a follower that is behind its leader may get no further.
+
+    A ``round_us`` of an election is longer than a heartbeat interval and five round trips. The
+    leader needs a heartbeat to notice the gap, and a round trip for each term that it skips to find
+    where the logs match. Each chunk of a snapshot may wait for another heartbeat.
+    """
+    rounds = _CATCH_UP_ROUNDS
+    if not unless and not options.fast_backup:
+        unless = no_bound("if the leader backtracks entry by entry", "with `fast_backup: true`")
+    traffic = scenario.traffic
+    if not unless and options.snapshot_every and traffic is not None:
+        if traffic.machine != "kv" or traffic.loop != "closed":
+            unless = no_bound("for a snapshot of unknown size", "with `snapshot_every: 0`")
+        else:  # a snapshot has an item for each key, and a session for each client
+            n_keys = traffic.keys + len(traffic.calls) + len(traffic.also)
+            rounds += ceil(n_keys / options.chunk) + ceil(traffic.clients / options.chunk)
+    return Guarantee("replicated-log", rounds * round_us, unless, subject=CATCH_UP.id)
 
 
 def _progress(

@@ -12,6 +12,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.deadline_advice import deadline_us
 from splitbrain.scenarios.completion.auto_checks import complete_checks
 from splitbrain.scenarios.completion.client_traffic import CLIENTS
@@ -23,7 +24,7 @@ from splitbrain.scenarios.completion.default_size import (
 )
 from splitbrain.scenarios.completion.guarantees import activity_for, activity_notes, guarantees_of
 from splitbrain.scenarios.completion.unbounded_checks import lacks_bound, split_entry, with_bound
-from splitbrain.scenarios.model import AUTO, Completion, Scenario, has_auto
+from splitbrain.scenarios.model import AUTO, CheckSpec, Completion, DerivedCheck, Scenario, has_auto
 from splitbrain.scenarios.process.profiles import Profile, profile_of
 from splitbrain.scenarios.process.registry import resolve
 from splitbrain.scenarios.reading.drawn_configurations import read_with_draw
@@ -107,6 +108,11 @@ def _complete(written: Raw, data: Raw, profile: Profile, source: Path | None) ->
         omitted=tuple(omitted),
         derived_bounds=tuple(scenario.checks[index] for index in derived),
         notes=activity_notes(draft, profile) if supplies_activity else (),
+        derived_checks=tuple(
+            _derived_check(spec)
+            for spec, entry in zip(scenario.checks, entries, strict=True)
+            if entry.has_derived_bound
+        ),
     )
     return replace(scenario, raw=raw, completion=completion)
 
@@ -209,6 +215,11 @@ def _items(data: Raw) -> list[Any]:
     if checks == AUTO:
         return [AUTO]
     return checks if isinstance(checks, list) else []
+
+
+def _derived_check(spec: CheckSpec) -> DerivedCheck:
+    rules = BUNDLED_CHECKS[spec.id].obligations
+    return DerivedCheck(spec, tuple(rule.id for rule in rules if rule.liveness))
 
 
 def _without_untested_bounds(

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from splitbrain.scenarios.model import Scenario
 
 UNCHECKED_STALL = "unchecked_stall"
-"""The fact with which ``raft-logs`` holds without a bound, although a follower ends stuck."""
+"""The fact with which a check of logs holds without a bound, although a follower ends stuck."""
 UNDECIDED_CATCH_UP = "undecided_catch_up"
 """The fact with which it holds because the run ends before its bound can decide."""
 
@@ -27,7 +27,7 @@ def unchecked_log_notes(scenario: Scenario) -> Iterator[str]:
 
 
 def catch_up_notes(results: Iterable[Result]) -> Iterator[str]:
-    """Say so if ``raft-logs`` holds, but leaves open whether the followers catch up."""
+    """Say so if a check of logs holds, but leaves open whether the followers catch up."""
     for result in results:
         facts = result.facts() if isinstance(result, Ok) else {}
         yield from (

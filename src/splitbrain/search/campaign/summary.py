@@ -19,6 +19,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime import shell
+from splitbrain.scenarios.runs.derived_bound_notes import derived_bound_notes
 from splitbrain.scenarios.runs.unchecked_logs import unchecked_log_notes
 from splitbrain.search.campaign.coverage import single_effects
 from splitbrain.search.campaign.scenario_edits import predicate_digests
@@ -70,6 +71,9 @@ def summarise(campaign: Campaign, rows: Iterable[Row]) -> dict[str, Any]:
     }
     if summary["verdict"] == "ok" and (unchecked := [*unchecked_log_notes(campaign.scenario)]):
         summary["notes"] = [*summary.get("notes", ()), *unchecked]
+    violations = ((one["check"], one["rule"]) for one in summary["failures"] if "rule" in one)
+    if timing := [*derived_bound_notes(campaign.scenario, violations)]:
+        summary["notes"] = [*summary.get("notes", ()), *timing]
     for name, condition in summary.get("situations", {}).items():
         if not (condition["seeds"] or bad):
             text = f"the coverage condition {name!r} was never reached, so no check covers it"

@@ -67,6 +67,8 @@ def with_checks(model: Model, scenario: Scenario) -> tuple[Model, list[str]]:
     for spec in scenario.checks:
         if spec.id == "replicated-log":
             model = with_log_invariants(model)
+            if spec.parameters.get("bound_us"):
+                notes.append(f"the time bound of the check {spec.id}: {_DEPENDS_ON_TIME}")
             continue
         found = _translate(spec, model, scenario)
         if isinstance(found, OmittedCheck):

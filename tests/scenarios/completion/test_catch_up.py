@@ -1,0 +1,129 @@
+"""``auto`` convicts a Raft whose follower never catches up, or names it if no bound is known."""
+
+from dataclasses import replace
+
+import pytest
+
+import splitbrain as sb
+from splitbrain.protocols.consensus.raft.server import RaftServer
+
+pytestmark = pytest.mark.moderate
+
+OUTAGE = {"at": "1s", "for": "1s", "crash": {"role": "follower", "random": 1}}
+CUT_OFF = {"at": "0s", "partition": {"isolate": "n5"}}
+SNAPSHOTS = {"snapshot_every": 4, "chunk": 1}
+
+
+@sb.process(clock=True)
+class IgnoresRejections(RaftServer):
+    def decrement_next_index(self, ctx, peer, m):
+        pass
+
+
+@sb.process(clock=True)
+class SendsNoSnapshot(RaftServer):
+    def send_snapshot(self, ctx, peer):
+        pass
+
+
+@sb.process(clock=True)
+class CommitsWithWholeBacklog(RaftServer):
+    """Is correct. A follower stores what it has missed, and only then commits it."""
+
+    def receive_append_entries(self, ctx, src, m):
+        has_backlog = m.prev_log_index + len(m.entries) < m.leader_commit
+        super().receive_append_entries(ctx, src, replace(m, leader_commit=0) if has_backlog else m)
+
+
+def run(protocol="raft", **sections):
+    raw = {"protocol": protocol, "nodes": 3, "faults": [OUTAGE], "checks": "auto", **sections}
+    return sb.run(raw, trace=False)
+
+
+def stuck_notes(result):
+    return [note for note in result.notes if "has not advanced" in note]
+
+
+@pytest.mark.parametrize(
+    ("bug", "parameters"), [(IgnoresRejections, {}), (SendsNoSnapshot, SNAPSHOTS)]
+)
+def test_follower_that_never_catches_up_violates_auto(bug, parameters):
+    result = dict(run(bug, parameters=parameters).checks)["replicated-log"]
+    assert (result.verdict, result.obligation.id) == ("violated", "followers-catch-up")
+    correct = run(parameters=parameters)
+    assert correct.passed and not stuck_notes(correct)
+    # Each of the two followers could have stalled.
+    assert dict(correct.checks)["replicated-log"].counts["followers-catch-up"] == 2
+
+
+@pytest.mark.parametrize(
+    "sections",
+    [
+        {"link": {"loss": "1%"}},
+        {"release": "0.9"},
+        {
+            "nodes": 5,
+            "faults": [
+                CUT_OFF,
+                {**OUTAGE, "crash": "n2"},
+                {**OUTAGE, "crash": "n3", "at": "2500ms"},
+            ],
+        },
+    ],
+    ids=["loss", "release", "lasting partition"],
+)
+def test_follower_is_named_where_no_bound_applies(sections):
+    checks = ["replicated-log"] if "faults" in sections else "auto"
+    size = {"traffic": {"clients": 1, "think": "100ms"}, "duration": "6s", "checks": checks}
+    (note,) = stuck_notes(run(IgnoresRejections, **size, **sections))
+    assert not note.startswith("n5") and not stuck_notes(run(**size, **sections))
+
+
+def test_follower_that_stores_its_backlog_is_advancing():
+    # With one entry per round trip of 20 ms, the backlog takes longer than the bound.
+    parameters = {"max_batch": 1, "window": 1}
+    traffic = {"clients": 1, "think": "50ms", "until": "4s"}
+    checks = [{"replicated-log": {"bound": "300ms"}}]
+    faults = [{**OUTAGE, "for": "3s"}]
+    sections = {"parameters": parameters, "traffic": traffic, "checks": checks, "faults": faults}
+    assert run(CommitsWithWholeBacklog, link="10ms", duration="6s", **sections).passed
+
+
+def test_server_that_is_no_member_need_not_catch_up():
+    checks = [{"replicated-log": {"bound": "1s"}}]
+    sections = {"traffic": {"clients": 1, "think": "300ms"}, "checks": checks, "faults": []}
+    result = run(nodes=4, parameters={"voters": ["n1", "n2", "n3"]}, duration="3s", **sections)
+    assert result.passed and not stuck_notes(result)
+
+
+@pytest.mark.parametrize(
+    ("sections", "remedy"),
+    [
+        ({"parameters": {"fast_backup": False}}, "fast_backup: true"),
+        ({"parameters": SNAPSHOTS, "traffic": {"machine": "bank"}}, "snapshot_every: 0"),
+    ],
+)
+def test_no_bound_is_derived_for_a_repair_of_unknown_length(sections, remedy):
+    scenario = sb.load({"protocol": "raft", "checks": "auto", **sections})
+    assert remedy in dict(scenario.completion.omitted)["followers-catch-up"]
+
+
+def test_bound_allows_for_each_chunk_of_a_snapshot():
+    sections = {
+        "parameters": SNAPSHOTS,
+        "traffic": {"clients": 4, "keys": 200, "until": "4s", "client": {"timeout": "200ms"}},
+        "link": "20ms",
+        "faults": [{**OUTAGE, "for": "3s"}],
+        "duration": "8s",
+    }
+    # Each key that was written takes a round trip of 40 ms, so the usual bound is too short.
+    usual = [{"replicated-log": {"bound": "1.6s"}}]
+    assert run(**sections, checks=usual).verdict.verdict == "violated"
+    assert run(**{**sections, "duration": "90s"}).passed
+
+
+def test_bound_needs_a_commit_index():
+    checks = [{"replicated-log": {"bound": "1s"}}]
+    sections = {"traffic": {"clients": 1, "think": "300ms"}, "checks": checks, "faults": []}
+    verdict = run("multi-paxos", duration="2s", **sections).verdict
+    assert verdict.verdict == "unknown" and "`commit_index`" in verdict.why
