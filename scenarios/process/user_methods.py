@@ -21,7 +21,7 @@ from contextlib import ExitStack, contextmanager
 from enum import Enum
 from functools import cache
 from types import CodeType, FunctionType
-from typing import TYPE_CHECKING, NamedTuple, get_args
+from typing import TYPE_CHECKING, get_args
 
 from splitbrain._compat.inspection import function_of, names_used
 from splitbrain._compat.members import names_of_member
@@ -71,18 +71,18 @@ def method_outcomes(cluster: Cluster) -> dict[str, str | None]:
     return cluster.get_or_create_shared_state(MethodCalls).outcomes
 
 
-class _Method(NamedTuple):
-    """A method or property that ``owner``, a user's class in the MRO of ``cls``, defines."""
+class _Method:
+    """A method or property that ``owner``, a user's class in the MRO of ``cls``, defines.
 
-    cls: type
-    owner: type
-    name: str
-    function: FunctionType
+    ``names`` has its name, and the other one if the bundled method has been renamed.
+    """
 
-    @property
-    def names(self) -> set[str]:
-        """Its name, and the other one if the bundled method has been renamed."""
-        return names_of_member(self.owner, self.name)
+    def __init__(self, cls: type, owner: type, name: str, function: FunctionType) -> None:
+        self.cls = cls
+        self.owner = owner
+        self.name = name
+        self.names = names_of_member(owner, name)
+        self.function = function
 
     @property
     def label(self) -> str:
