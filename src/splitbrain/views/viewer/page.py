@@ -37,8 +37,8 @@ _ORDER = """
     ring merkle quorum_votes quorums
     svg picture print export compare
     live answers join cut room inbox
-    playground playground_time playground_space playground_network playground_picture
-    playground_parts playground_messages playground_timeouts playground_marks
+    playground playground_time playground_pace playground_space playground_network
+    playground_picture playground_parts playground_messages playground_timeouts playground_marks
     playground_guarantees
     playground_raft playground_commit playground_detectors playground_gossip
     playground_comparison playground_conditions

@@ -210,8 +210,11 @@ const sliderEnd = () => {
   return Math.min(sb.live.state.duration_us, length * (1 + Math.floor((cluster() ? sb.run.end_us : furthest) / length + 0.1)));
 };
 
-/** Returns the times to mark on the slider: the teacher's actions, or a stored run's faults. */
-const marks = () => (sb.live ? sb.live.state.branches.find(({ name }) => name === sb.live.state.branch).acts.map(({ at_us: us }) => us) : sb.run.faults.slice(0, MAX_LINES).map(({ from_us: us }) => us));
+/** Returns whether the page tells of faults before they happen. A playground and a lesson do not. */
+const foretellsFaults = () => !sb.live || !(given() || sb.run.guide);
+
+/** Returns the times to mark on the slider: a scenario's faults, or the teacher's actions. */
+const marks = () => (!foretellsFaults() ? sb.live.state.branches.find(({ name }) => name === sb.live.state.branch).acts.map(({ at_us: us }) => us) : sb.run.faults.slice(0, MAX_LINES).map(({ from_us: us }) => us));
 
 const speedSlider = () => {
   const speeds = [...(cluster()?.slowMotion ?? []), ...(given() ? SPEEDS : RUN_SPEEDS)].map((times) => times * sb.playground.speed()).filter((speed) => speed <= 10);
@@ -251,13 +254,14 @@ const advice = () => {
   if (sb.live?.acts && (hasActed() || sb.playground.scriptedRule())) return '\u00a0'; // an empty line, so that the picture keeps its size
   if (sb.live?.acts) return `Click a node${sb.playground.isDots() ? '' : ' or a message'} to act on it. Draw a line to split the network.`;
   if (result?.verdict === 'unknown' && !given()) return el('span', { title: result.why }, `Inconclusive: ${result.why}`);
-  return !given() && 'Idle time is skipped. Click a line of “What happened” to go there.';
+  return !given() && 'Routine traffic passes quickly. Click a line of “What happened” to go there.';
 };
 
 const narration = () => {
   const lines = sb.playground.withForbiddenStep(sb.narrationAt(sb.now));
-  // A stored run is read like a report, whereas a class should not see what comes next.
-  const later = sb.live ? [] : sb.narrationAt(sb.run.end_us).filter((line) => line.from_us > sb.now).slice(0, MAX_LINES);
+  // A stored run is read like a report, whereas a class sees only which faults come next, and not their effects.
+  const isForetold = (line) => line.from_us > sb.now && (!sb.live || line.kind === 'fault' || line.kind === 'repair');
+  const later = !foretellsFaults() ? [] : sb.narrationAt(sb.run.end_us).filter(isForetold).slice(0, MAX_LINES);
   if (!lines.length && !later.length) return given() && el('li', { class: 'hint' }, sb.playground.view().suggestion);
   const item = (line, look) => el('li', { class: look }, el('button', { type: 'button', onclick: () => seek(line.from_us) }, el('time', {}, sb.timeRange(line, digits())), ' ', el('span', {}, line.text)));
   return [lines.slice(-MAX_LINES).map((line) => item(line, line.kind)), later.map((line) => item(line, 'later'))];

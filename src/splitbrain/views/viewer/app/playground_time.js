@@ -63,15 +63,33 @@ playground.speed = () => {
 /** A playground's timing is made to be watched, and it is idle while it waits for the teacher. */
 playground.skipsIdle = () => playground.isShown() && !playground.preset();
 
-/** Returns the time that playback reaches when it has `budget` µs to spend. Idle time costs less. */
-sb.advance = (budget) => {
-  if (!playground.skipsIdle()) return sb.now + budget;
+/** Returns how many times faster than usual the time `us` plays because it is idle, and until when. */
+const idleAt = (us) => {
   measured().active ??= playground.isDots() ? visibleTimes() : activeTimes();
   const { active } = measured();
+  const at = sb.lastAtMost(active, us);
+  const [from, until] = [active[at] ?? sb.from_us, active[at + 1] ?? sb.run.end_us];
+  return { rate: Math.max(1, (until - from) / (IDLE_HOPS * playground.beat())), until };
+};
+
+/** Returns the budget that playback needs between two times, if it skips only idle time. */
+const costBetween = (from, to) => {
+  let cost = 0;
+  for (let now = from; now < Math.min(to, sb.run.end_us);) {
+    const { rate, until } = idleAt(now);
+    cost += (Math.min(until, to) - now) / rate;
+    now = until;
+  }
+  return cost;
+};
+
+/** Returns the time that playback reaches when it has `budget` µs to spend. Idle time and routine traffic cost less. */
+sb.advance = (budget) => {
+  if (!playground.skipsIdle()) return sb.now + budget;
   let [now, left] = [sb.now, budget];
-  for (let at = sb.lastAtMost(active, now); at < active.length; at += 1) {
-    const [from, until] = [active[at] ?? sb.from_us, active[at + 1] ?? sb.run.end_us];
-    const rate = Math.max(1, (until - from) / (IDLE_HOPS * playground.beat()));
+  while (now < sb.run.end_us) {
+    const [idle, routine] = [idleAt(now), playground.hasteAt(now, costBetween)];
+    const [rate, until] = [idle.rate * routine.haste, Math.min(idle.until, routine.until)];
     if (now + left * rate <= until) return now + left * rate;
     left -= (until - now) / rate;
     now = until;
