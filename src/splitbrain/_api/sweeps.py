@@ -280,7 +280,15 @@ class SweepRunner:
             write_chosen_metrics(self.folder, chosen)
         asked = chosen if metrics else ()
         many = ManyRuns(
-            "sweep", plan.name, plan.digest, plan.seeds, rows, plan.vary, asked, plan.faults
+            "sweep",
+            plan.name,
+            plan.digest,
+            plan.seeds,
+            rows,
+            plan.vary,
+            asked,
+            plan.faults,
+            plan.fault_nouns,
         )
         complete = len(rows) == len(plan)
         totals = Tally(rows).to_json(stopped_early=not complete)

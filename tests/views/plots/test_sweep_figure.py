@@ -4,8 +4,13 @@ from itertools import product
 
 import pytest
 
+import splitbrain as sb
+from splitbrain._api.plots import plan_plot
 from splitbrain.search.campaign.sweep_table import points
 from splitbrain.views.plots.campaign_and_sweep_results import ManyRuns
+from splitbrain.views.plots.canvas import Canvas
+from splitbrain.views.plots.plot_filters import Choice
+from splitbrain.views.plots.setting_names import setting_words
 from splitbrain.views.plots.style import plot_style
 from splitbrain.views.plots.sweep_figure import _x_positions, sweep_figure
 
@@ -39,7 +44,7 @@ def note(figure):
     ("values", "positions", "scale"),
     [
         (["6s", "8s", "14000ms"], [0, 0.5, 2], ""),
-        ([9, 1, 3], [2, 0, 0.5], ""),
+        ([10, 2, 4], [2, 0, 0.5], ""),
         ([0, "10%", "40%"], [0, 0.5, 2], ""),
         (["1kB", "10kB", "1MB"], [0, 2 / 3, 2], "log scale"),
         ([0, "100%", "1%"], [0, 2, 1], "not to scale"),
@@ -72,3 +77,60 @@ def test_error_bars_are_offset_and_end_at_zero():
 @pytest.mark.slow
 def test_a_negative_sample_keeps_the_whole_interval():
     assert drawn(-1, 9).axes[0].get_ylim()[0] < 4 - 12.7 * 5  # t = 12.7 for two samples
+
+
+@pytest.mark.parametrize(
+    ("values", "scale"),
+    [
+        ([4, 8, 16], "log scale"),
+        (["1s", "3s", "10s"], "log scale"),
+        ([4, 8], ""),
+        ([3, 5, 7], ""),
+        ([100, 101, 102], ""),
+        ([0, 1, 2, 4], ""),
+    ],
+)
+def test_a_geometric_series_gets_a_logarithmic_axis_only_in_an_image(values, scale):
+    assert _x_positions(values)[1] == scale
+    with Canvas(is_returned=True).applied():
+        assert _x_positions(values)[1] == ""
+
+
+@pytest.mark.parametrize(
+    ("path", "nouns", "words"),
+    [
+        ("faults.0.for", ["crash"], "length of the crash"),
+        ("faults.2.at", ["crash", "pause", "crash"], "start of crash 2"),
+        ("faults.1.loss", ["crash", "link fault"], "loss of the link fault"),
+        ("faults.0.for", [], "length of fault 1"),
+        ("parameters.election_timeout", [], "election timeout"),
+    ],
+)
+def test_a_setting_is_named_in_words(path, nouns, words):
+    assert setting_words(path, nouns) == words
+
+
+def image_axes(sweep):
+    with plot_style():
+        return plan_plot(sweep, None, Choice(), (), None, {}).figure().axes[0]
+
+
+@pytest.mark.slow
+def test_a_stored_sweep_names_the_fault_whose_length_it_varies(tmp_path):
+    scenario = {"protocol": "gossip", "faults": [{"at": "1s", "for": "1s", "pause": "n2"}]}
+    sweep = sb.sweep(scenario, {"faults.0.for": ["1s", "2s"]}, seeds=1, out=tmp_path / "sweep")
+    for source in (sweep, tmp_path / "sweep"):
+        assert image_axes(source).get_xlabel() == "length of the pause"
+
+
+@pytest.mark.slow
+def test_the_quantity_is_on_the_axis_and_categories_are_not_joined():
+    modes = {"mode": ["push", "pull", "push-pull"]}
+    both = sb.sweep({"protocol": "gossip"}, {**modes, "nodes": [4, 6]}, seeds=1)
+    assert image_axes(both).get_xlabel() == "number of nodes"
+    assert [one.lines[0].get_linestyle() != "None" for one in image_axes(both).containers] == [
+        True
+    ] * 3
+    assert [len(positions) for positions in line_positions(sb.figure(both))] == [3, 3]
+    (only,) = image_axes(sb.sweep({"protocol": "gossip"}, modes, seeds=1)).containers
+    assert only.lines[0].get_linestyle() == "None"

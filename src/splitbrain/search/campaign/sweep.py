@@ -83,7 +83,8 @@ class Job:
 class Sweep:
     """A parameter sweep: the scenario as plain data, the settings to vary, and the seeds.
 
-    ``faults`` describes the faults of its runs, for reports.
+    ``faults`` describes the faults of its runs, for reports, and ``fault_nouns`` has the noun of
+    each entry of the scenario's ``faults``, for plots.
     """
 
     name: str
@@ -93,6 +94,7 @@ class Sweep:
     source: Path | None = None
     completion: Completion | None = field(default=None, compare=False)  # of a short scenario
     faults: tuple[str, ...] = ()
+    fault_nouns: tuple[str, ...] = ()
 
     def jobs(self) -> Iterator[Job]:
         """Iterate over all combinations of settings and seeds. Later settings vary faster."""
@@ -183,7 +185,14 @@ def sweep_of(scenario: Scenario, vary: Sequence[Vary], seeds: Iterable[int] = ()
                 (varied.for_seed(seed) for seed in chosen) if varied.nemesis != AUTO else [varied]
             )
             descriptions += list(dict.fromkeys(map(_describe_faults, drawn)))
-    return replace(sweep, faults=_common_faults(descriptions))
+    return replace(sweep, faults=_common_faults(descriptions), fault_nouns=_fault_nouns(scenario))
+
+
+def _fault_nouns(scenario: Scenario) -> tuple[str, ...]:
+    """Return the noun of each written fault; none if an entry has expanded into several."""
+    written = scenario.written.get("faults")
+    is_one_each = isinstance(written, list) and len(written) == len(scenario.faults)
+    return tuple(fault.noun for fault in scenario.faults) if is_one_each else ()
 
 
 def _describe_faults(scenario: Scenario) -> tuple[str, ...]:

@@ -93,6 +93,7 @@ class Store(Rows):
             "vary": sweep.vary,
             "seeds": sweep.seeds,
             "faults": sweep.faults,
+            "fault_nouns": sweep.fault_nouns,
             "digest": sweep.digest,
             "version": __version__,
         }

@@ -28,6 +28,7 @@ class ManyRuns:
         vary: Each swept setting with its values.
         metrics: The measures and metrics that a sweep was asked to show, if any.
         faults: Descriptions of a sweep's faults. Earlier releases did not store them.
+        fault_nouns: The noun of each fault that the scenario lists, such as ``crash``, if stored.
     """
 
     what: str
@@ -38,6 +39,7 @@ class ManyRuns:
     vary: tuple[tuple[str, tuple[Any, ...]], ...] = ()
     metrics: tuple[str, ...] = ()
     faults: tuple[str, ...] = ()
+    fault_nouns: tuple[str, ...] = ()
 
 
 def is_multi_run_folder(path: Path) -> bool:
@@ -82,6 +84,7 @@ def _sweep(path: Path) -> ManyRuns:
         tuple((setting, tuple(values)) for setting, values in header["vary"]),
         read_chosen_metrics(path.parent),
         tuple(map(str, header.get("faults", ()))),
+        tuple(map(str, header.get("fault_nouns", ()))),
     )
 
 

@@ -212,7 +212,7 @@ def _figure(runs: ManyRuns, panels: dict[str, Curves]) -> Figure:
     ):
         note += "\na curve ends below 100 % if some runs have no value for the metric"
     if len(panels) > MAX_PANELS or any(len(curves) > MAX_CURVES for curves in panels.values()):
-        note += "\nsome curves are omitted: select metrics with --metric"
+        note += "\nsome curves are omitted"
     add_title_and_note(figure, note, f"{runs.name}: distribution across seeds")
     return figure
 

@@ -12,7 +12,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from itertools import pairwise
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain._runtime.text import join_with_and, pluralize
 from splitbrain.report.metric_labels import Label, label_of
@@ -25,6 +25,7 @@ from splitbrain.sim.units import (
 )
 from splitbrain.views.plots.canvas import current_canvas, ink
 from splitbrain.views.plots.errors import PlotError
+from splitbrain.views.plots.setting_names import setting_words, short_path
 from splitbrain.views.plots.style import (
     DASHES,
     MARKERS,
@@ -49,6 +50,7 @@ _MAX_DEFAULT_PANELS = 4  # more would not be legible on a slide
 _MAX_LABELS = 8  # this many tick labels fit side by side under a panel
 _MAX_LABEL_LENGTH = 40
 _MAX_FAULTS = 3
+_MAX_UNEVENNESS = 1.12  # the largest ratio of a geometric series, divided by its smallest
 _SLIDE_SIZE = (6.8, 3.825)
 """Inches at the base font size, in the ratio 16:9. A figure grows with its font."""
 _SLIDE_STYLE: Any = {
@@ -76,7 +78,7 @@ def plot_sweep(
 ) -> Path:
     """Plot a parameter sweep with one panel per measure or metric, which detectors share.
 
-    The first swept setting is the x axis. Each combination of the other settings is a line.
+    The first swept quantity is the x axis. Each combination of the other settings is a line.
 
     Raises:
         PlotError: If no setting was varied or no metric has a value.
@@ -135,12 +137,13 @@ def sweep_figure(
     width, height = _SLIDE_SIZE
     size = width * max(1, columns / 2.5), height * max(1, rows / 2)
     figure, grid = current_canvas().subplots(size, [1] * rows, columns, share=False)
-    lines = _Lines(sweep, found, panels)
+    x_axis = _choose_x_axis(sweep)
+    lines = _Lines(sweep, x_axis, found, panels)
     for axes, keys in zip(grid, panels, strict=False):
         label = label_of(keys[0])
         if not has_fixed_axes:
             label = label.fitted_to(largest_mean(found, keys))
-        _draw(axes, sweep, lines, keys, label)
+        _draw(axes, x_axis, lines, keys, label)
     for axes in grid[: len(panels) - columns]:  # the panel below has the same label
         axes.set_xlabel("")
     for axes in grid[len(panels) :]:
@@ -148,7 +151,7 @@ def sweep_figure(
         current_canvas().panels.remove(axes)
     lines.add_legend(figure, grid[0])
     note = "\n".join(_note_lines(sweep, found, panels, omitted=len(wanted) - len(panels)))
-    varied = join_with_and([_setting_name(path) for path, _ in sweep.vary])
+    varied = join_with_and([_setting_name(sweep, path) for path, _ in sweep.vary])
     add_title_and_note(figure, note, f"{sweep.name}: the effect of {varied}")
     return figure
 
@@ -171,29 +174,64 @@ def _note_lines(
     if failed := sum(point.verdicts["violated"] + point.verdicts["error"] for point in found):
         yield f"{pluralize(failed, 'run')} violated a check or raised an error"
     if omitted:
-        yield f"{omitted} more metrics are not shown: choose with --metric"
+        yield f"{omitted} more metrics are not shown"
+
+
+class _XAxis(NamedTuple):
+    """The setting on the x axis. Lines join its values only if it ``is_joined``."""
+
+    path: str
+    values: Sequence[Any]
+    name: str
+    is_joined: bool
+
+
+def _choose_x_axis(sweep: Sweep | ManyRuns) -> _XAxis:
+    """Choose the first setting that is a quantity, or for `sb.figure` simply the first."""
+    is_returned = current_canvas().is_returned
+    quantities = [vary for vary in sweep.vary if _are_ordered(vary[1])]
+    path, values = sweep.vary[0] if is_returned or not quantities else quantities[0]
+    return _XAxis(path, values, _setting_name(sweep, path), is_returned or bool(quantities))
+
+
+def _are_ordered(values: Sequence[Any]) -> bool:
+    """Return whether several values are quantities, or ranges of them such as ``150ms..300ms``."""
+    bounds = [
+        bound
+        for value in values
+        for bound in (value.split("..") if isinstance(value, str) else [value])
+    ]
+    return len(values) > 1 and bool(_parse_quantities(bounds))
 
 
 class _Lines:
     """The lines of a sweep's panels, each of which looks the same in every panel.
 
-    There is a line for each combination of the settings other than the first. A panel that several
+    There is a line for each combination of the settings other than the x axis. A panel that several
     detectors share has these lines for each of them.
     """
 
     def __init__(
-        self, sweep: Sweep | ManyRuns, found: Sequence[Point], panels: Sequence[list[str]]
+        self,
+        sweep: Sweep | ManyRuns,
+        x_axis: _XAxis,
+        found: Sequence[Point],
+        panels: Sequence[list[str]],
     ) -> None:
-        first, _ = sweep.vary[0]
         self.points: dict[str, list[Point]] = {}  # by the label of the other settings
         for point in found:
-            self.points.setdefault(_line_label(point.settings, first), []).append(point)
+            self.points.setdefault(_line_label(point.settings, x_axis.path), []).append(point)
         shared = (key for keys in panels if len(keys) > 1 for key in keys)
         self._subjects = list(dict.fromkeys(label_of(key).subject for key in shared))
         self._has_other_settings = len(sweep.vary) > 1
+        self._is_joined = x_axis.is_joined
 
     def style(self, settings: str | None, subject: str | None) -> dict[str, Any]:
         """Return a line's style. Colours tell the other settings apart, or else the detectors."""
+        style = self._line_style(settings, subject)
+        return style if self._is_joined else {**style, "linestyle": "none"}
+
+    def _line_style(self, settings: str | None, subject: str | None) -> dict[str, Any]:
         is_of_setting = self._has_other_settings and settings is not None
         setting_number = list(self.points).index(settings) if settings in self.points else 0
         if subject is None or subject not in self._subjects:
@@ -226,22 +264,20 @@ class _Lines:
             figure.legend(handles, labels, loc="outside right center")
 
 
-def _draw(
-    axes: Axes, sweep: Sweep | ManyRuns, lines: _Lines, keys: Sequence[str], label: Label
-) -> None:
-    first, values = sweep.vary[0]
+def _draw(axes: Axes, x_axis: _XAxis, lines: _Lines, keys: Sequence[str], label: Label) -> None:
+    values = x_axis.values
     found = [point for line in lines.points.values() for point in line]
     ticks, spacing = _x_positions(values)
     cells = [point.cells[key] for point in found for key in keys]
     has_bars = any(cell.interval and cell.interval.low < cell.interval.high for cell in cells)
 
     def position(point: Point) -> float:
-        return ticks[values.index(point.settings[first])]
+        return ticks[values.index(point.settings[x_axis.path])]
 
     drawn = [(settings, key) for key in keys for settings in lines.points]
     for number, (settings, key) in enumerate(drawn):
         line = sorted(lines.points[settings], key=position)
-        offset = _x_offset(number, len(drawn)) if has_bars else 0.0
+        offset = _x_offset(number, len(drawn)) if has_bars or not x_axis.is_joined else 0.0
         means = [point.cells[key].mean for point in line]
         subject = label_of(key).subject if len(keys) > 1 else None
         axes.errorbar(
@@ -260,8 +296,7 @@ def _draw(
     if not any(cell.has_negative for cell in cells):
         top = 1.12 * axes.dataLim.y1 or 1
         axes.set_ylim(-0.04 * top, top)  # from zero, with just enough room for a marker there
-    name = _setting_name(first)
-    axes.set_xlabel(f"{name} ({spacing})" if spacing else name)
+    axes.set_xlabel(f"{x_axis.name} ({spacing})" if spacing else x_axis.name)
     axes.set_title((label if len(keys) == 1 else label._replace(subject="")).heading, loc="left")
     if current_canvas().is_returned:
         # The caller's own `ticklabel_format` and rcParams need matplotlib's default formatter.
@@ -285,8 +320,10 @@ def _tick_labels_overlap(axes: Axes) -> bool:
     return any(start < end for (_, end), (start, _) in pairwise(spans))
 
 
-def _setting_name(path: str) -> str:
-    return path.removeprefix("parameters.").removeprefix("detectors.")
+def _setting_name(sweep: Sweep | ManyRuns, path: str) -> str:
+    return (
+        short_path(path) if current_canvas().is_returned else setting_words(path, sweep.fault_nouns)
+    )
 
 
 def _value_label(value: object) -> str:
@@ -298,8 +335,9 @@ def _value_label(value: object) -> str:
 def _x_positions(values: Sequence[Any]) -> tuple[list[float], str]:
     """Place the values between 0 and ``len(values) - 1``, and name the scale unless it is linear.
 
-    Quantities get a linear scale if their labels fit, or else a logarithmic one. If neither has
-    room, they are evenly spaced, as other values always are.
+    Quantities get a linear scale if their labels fit, or else a logarithmic one, which an image
+    prefers for a geometric series. If neither has room, they are evenly spaced, as other values
+    always are.
     """
     steps = len(values) - 1
     numbers = _parse_quantities(values)
@@ -308,12 +346,23 @@ def _x_positions(values: Sequence[Any]) -> tuple[list[float], str]:
     scales = {"": numbers}
     if min(numbers) > 0:
         scales["log scale"] = [math.log(number) for number in numbers]
+        if _is_geometric(numbers) and not current_canvas().is_returned:
+            del scales[""]
     for name, scaled in scales.items():
         low, width = min(scaled), max(scaled) - min(scaled)
         smallest_gap = min(b - a for a, b in pairwise(sorted(scaled)))
         if smallest_gap * max(_MAX_LABELS, len(values)) >= width:
             return [steps * (x - low) / width for x in scaled], name
     return [sorted(numbers).index(number) for number in numbers], "not to scale"
+
+
+def _is_geometric(numbers: Sequence[float]) -> bool:
+    """Return whether three or more positive numbers grow by about one factor, as 10, 30, 100 do."""
+    steps = [*pairwise(sorted(set(numbers)))]
+    ratios, gaps = [b / a for a, b in steps], [b - a for a, b in steps]
+    unevenness = max(ratios) / min(ratios)
+    # The ratios of 10, 11, 12 are nearly equal too, but their differences are more so.
+    return len(steps) > 1 and unevenness <= _MAX_UNEVENNESS and unevenness < max(gaps) / min(gaps)
 
 
 def _parse_quantities(values: Sequence[Any]) -> list[float]:
@@ -330,7 +379,7 @@ def _line_label(settings: Mapping[str, Any], first: str) -> str:
     from splitbrain.search.campaign.sweep_text import format_setting
 
     others = (path for path in settings if path != first)
-    return ", ".join(f"{_setting_name(path)}={format_setting(settings[path])}" for path in others)
+    return ", ".join(f"{short_path(path)}={format_setting(settings[path])}" for path in others)
 
 
 def _x_offset(number: int, count: int) -> float:
