@@ -64,7 +64,7 @@ _TEXTS = {**{name: kind.text for name, kind in KINDS.items()}, **MULTI_RUN_KINDS
     "pairs",
     multiple=True,
     metavar="MONITOR:TARGET",
-    help="Plot MONITOR's suspicion of TARGET; may be repeated. [default: up to three pairs]",
+    help="Plot MONITOR's suspicion of TARGET; may be repeated. [default: the most telling]",
 )
 @click.option(
     "--only",

@@ -54,10 +54,10 @@ def test_chosen_pairs_are_the_ones_shown(run: RunResult, plot_text: PlotText) ->
 
 
 @pytest.mark.slow
-def test_suspicion_plot_without_samples_has_lanes_and_a_note(plot_text: PlotText) -> None:
+def test_suspicion_plot_without_samples_has_only_lanes(plot_text: PlotText) -> None:
     parameters = {"detectors": {"timeout": {"use": "fixed", "timeout": "3s"}}}
     shown = plot_text(ran({**DETECTORS, "parameters": parameters}), "suspicion")
-    assert "no levels: the detector has none, or sample_every is not set" in shown
+    assert "suspicion level" not in shown
     assert "timeout: n1 suspects n4" in shown
 
 

@@ -95,11 +95,12 @@ class Separations:
         """
         if self._is_direct:
             return self._dropped_by.get((event, peer))
-        cuts = (cut for cut in cuts_at(self._record, at) if _separates(cut, node, peer))
+        cuts = (cut for cut in cuts_at(self._record, at) if separates(cut, node, peer))
         return min(cuts, key=lambda cut: cut.began_us, default=None)
 
 
-def _separates(cut: FaultRecord, node: str, peer: str) -> bool:
+def separates(cut: FaultRecord, node: str, peer: str) -> bool:
+    """Return whether a partition blocks at least one direction between two nodes."""
     sides_with_only_one = sum((node in side) != (peer in side) for side in cut.usage.groups)
     if sides_with_only_one == 2:
         return True

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from itertools import pairwise
 from math import ceil, floor, log10
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.sim.check.availability import ClientOperation, Unavailability
 from splitbrain.sim.units import format_duration
+from splitbrain.views.plots.canvas import paper
 from splitbrain.views.plots.errors import PlotError
 from splitbrain.views.plots.listed_operations import OUTCOME_NAMES
 from splitbrain.views.plots.single_run_results import RunView, Span
@@ -57,17 +59,27 @@ def performance_panels(run: RunView, *, letters: bool = False) -> list[Panel]:
     return [
         (1.9, lambda axes: draw_latencies(axes, run, out, letters=letters)),
         (1.2, lambda axes: _draw_rates(axes, run)),
-        *lanes_panel(outcome_lanes(run, out), run.span),
+        *outcomes_panel(run),
     ]
+
+
+def outcomes_panel(run: RunView) -> list[Panel]:
+    """Return the rows of outcomes and outages. A default plot has both among the latencies."""
+    return [] if run.is_fitted else lanes_panel(outcome_lanes(run, run.outages), run.span)
+
+
+def outcome_colour(run: RunView, kind: str) -> str:
+    """Return the colour of an outcome. In a default plot, blue is left to the leaders."""
+    return COLOURS[2] if kind == "ok" and run.is_fitted else _OUTCOME_STYLES[kind][0]
 
 
 def outcome_lanes(run: RunView, out: Unavailability | None = None) -> list[Lane]:
     """Return a row for each outcome (ok, fail, unknown), and one for the outages ``out``."""
     lanes = []
-    for kind, (colour, _) in _OUTCOME_STYLES.items():
+    for kind in _OUTCOME_STYLES:
         times = _completion_times(run, kind)
         if times or (kind == "ok" and run.operations):
-            spans = _occupied_spans(times, run.span)
+            spans, colour = _occupied_spans(times, run.span), outcome_colour(run, kind)
             lanes.append(Lane(f"{OUTCOME_NAMES[kind]} ({len(times):,})", spans, colour))
     if out is not None and out.windows:
         spans = [(gap.from_us, gap.to_us) for gap in out.windows]
@@ -98,13 +110,17 @@ def _occupied_spans(times: Iterable[int], span: Span) -> list[Span]:
     return found
 
 
-def _shade_outages(axes: Axes, out: Unavailability) -> None:
+def _shade_outages(axes: Axes, run: RunView, out: Unavailability) -> None:
     from matplotlib.collections import PolyCollection
 
     edges = [(seconds(gap.from_us), seconds(gap.to_us)) for gap in out.windows]
     boxes = [[(left, 0), (left, 1), (right, 1), (right, 0)] for left, right in edges]
     bands = PolyCollection(boxes, transform=axes.get_xaxis_transform(), zorder=0.5, **_OUTAGE_STYLE)
     axes.add_collection(bands, autolim=False)
+    if run.is_fitted:  # adjacent outages would look like one, and hide the success between them
+        ends = [end for (_, end), (start, _) in pairwise(edges) if end == start]
+        gap: Any = {"color": paper(), "linewidth": 2.0, "zorder": 0.6}
+        axes.vlines(ends, 0, 1, transform=axes.get_xaxis_transform(), **gap)
 
 
 def draw_latencies(axes: Axes, run: RunView, out: Unavailability, *, letters: bool = False) -> None:
@@ -113,15 +129,18 @@ def draw_latencies(axes: Axes, run: RunView, out: Unavailability, *, letters: bo
     If ``letters`` is true, the shaded fault intervals are labelled A, B, and so on.
     """
     shade(axes, run, letters=letters)
-    _shade_outages(axes, out)
+    _shade_outages(axes, run, out)
     axes.set_yscale("log")
     latencies: list[float] = []
-    for kind, (colour, marker) in _OUTCOME_STYLES.items():
+    for kind, (_, marker) in _OUTCOME_STYLES.items():
         points = _downsample((o for o in run.operations if o.kind == kind), run.span)
         if points:
             x, y = zip(*points, strict=True)
             size = 2.2 if kind == "ok" else 4.5
-            axes.plot(x, y, marker, color=colour, markersize=size, label=OUTCOME_NAMES[kind])
+            label = OUTCOME_NAMES[kind]
+            if run.is_fitted:
+                size, label = max(size, 3.5), f"{label} ({len(_completion_times(run, kind)):,})"
+            axes.plot(x, y, marker, color=outcome_colour(run, kind), markersize=size, label=label)
             latencies += y
     axes.set_ylabel("latency, ms")
     if 0 in latencies:
@@ -169,11 +188,11 @@ def _draw_rates(axes: Axes, run: RunView) -> None:
     """Plot completed operations per second, with one curve per outcome."""
     width = _bin_us(run.span)
     shade(axes, run, letters=False)
-    for (kind, (colour, _)), dashes in zip(_OUTCOME_STYLES.items(), DASHES, strict=False):
+    for kind, dashes in zip(_OUTCOME_STYLES, DASHES, strict=False):
         times = _completion_times(run, kind)
         if times or kind == "ok":
             x, y = _rates(times, run.span, width)
-            name = OUTCOME_NAMES[kind]
+            name, colour = OUTCOME_NAMES[kind], outcome_colour(run, kind)
             axes.plot(x, y, drawstyle="steps-post", color=colour, linestyle=dashes, label=name)
     axes.set_ylim(bottom=0)
     axes.set_ylabel("operations/s")

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from itertools import cycle
 from typing import TYPE_CHECKING, Any
 
@@ -27,6 +27,8 @@ _TERM_COLOURS = (
     "#D9D9D9",
     "#8DD3C7",
 )
+_SPARE_TERM_COLOURS = ("#CAB2D6", "#D9D9D9", "#FBB4AE", "#8DD3C7", "#E5D8BD", "#FDDAEC")
+"""For a default plot, in which blue, orange and yellow stand for the states of nodes."""
 _HEADER_ROWS = 2.4
 
 
@@ -40,20 +42,21 @@ def logs_panel(run: RunView) -> Panel | None:
     losers = {node for node, _, _ in found.overwritten}
     notable = sorted(found.before, key=lambda node: node not in losers)[:MAX_ROWS]
     nodes = [node for node in found.before if node in notable]
-    return 0.2 * (len(nodes) + _HEADER_ROWS), lambda axes: _draw_logs(axes, found, nodes)
+    palette = _SPARE_TERM_COLOURS if run.is_fitted else _TERM_COLOURS
+    return 0.2 * (len(nodes) + _HEADER_ROWS), lambda axes: _draw_logs(axes, found, nodes, palette)
 
 
-def _draw_logs(axes: Axes, found: Divergence, nodes: list[str]) -> None:
+def _draw_logs(axes: Axes, found: Divergence, nodes: list[str], palette: Sequence[str]) -> None:
     axes.set_axis_off()
     final = "Logs at the end"
     if not found.overwritten:
-        _draw_table(axes, 0, final, found.after, found, nodes)
+        _draw_table(axes, 0, final, found.after, found, nodes, palette)
         return
     title = f"Logs at {seconds(found.at_us):.3f} s"
     if found.leader:
         title += f", when {found.leader.node} wins term {found.leader.term}"
-    _draw_table(axes, 0, title, found.before, found, nodes)
-    _draw_table(axes, 0.53, final, found.after, found, nodes)
+    _draw_table(axes, 0, title, found.before, found, nodes, palette)
+    _draw_table(axes, 0.53, final, found.after, found, nodes, palette)
 
 
 def _draw_table(
@@ -63,6 +66,7 @@ def _draw_table(
     logs: Mapping[str, LogTerms],
     found: Divergence,
     nodes: list[str],
+    palette: Sequence[str],
 ) -> None:
     """Draw one row for each log, in the half of the panel that begins at ``left``."""
     from matplotlib.patches import Rectangle
@@ -73,7 +77,7 @@ def _draw_table(
 
     both = (*found.before.values(), *found.after.values())
     terms = sorted({log[index] for log in both for index in indexes if index in log})
-    colours = dict(zip(terms, cycle(_TERM_COLOURS)))
+    colours = dict(zip(terms, cycle(palette)))
 
     def write(text: str, column: float, row: float, **look: Any) -> None:
         at = left + column * width, 1 - (row + _HEADER_ROWS + 0.5) * height

@@ -15,21 +15,25 @@ from typing import TYPE_CHECKING
 
 from splitbrain.report.number_format import duration
 from splitbrain.views.plots.client_operations import outcome_lanes, performance_panels
+from splitbrain.views.plots.fault_names import with_faults
 from splitbrain.views.plots.in_doubt import doubt_intervals
 from splitbrain.views.plots.leadership import latency_panels, roles_figure
 from splitbrain.views.plots.listed_operations import with_counterexample
 from splitbrain.views.plots.node_marks import draw_node_marks, visible_marks
 from splitbrain.views.plots.operation_list import operations_panel
 from splitbrain.views.plots.replica_differences import differences_panel
+from splitbrain.views.plots.silence import most_telling_silences, silence_panel
 from splitbrain.views.plots.single_run_results import RunView
 from splitbrain.views.plots.style import COLOURS, Panel, shorten_label, time_figure
-from splitbrain.views.plots.suspicion import Pair, suspicion_figure
+from splitbrain.views.plots.suspicion import MAX_PANELS, check_reported, level_panels
+from splitbrain.views.plots.suspicion_data import Pair, levels, shown_suspicions
+from splitbrain.views.plots.suspicion_rows import suspicions_panel
 from splitbrain.views.plots.swimlanes import (
     Lane,
     clip_spans,
     cut_off_intervals,
-    fault_panel,
     lanes_panel,
+    names_faults_in_place,
 )
 from splitbrain.views.plots.timeline import nodes_panel
 
@@ -50,10 +54,10 @@ def fitted_operations_figure(run: RunView) -> Figure:
         operations += performance_panels(run)
     elif not run.details().history:
         operations += lanes_panel(outcome_lanes(run), run.span)
-    panels = [*fault_panel(run), *differences_panel(run), *operations]
+    panels = [*differences_panel(run), *operations]
     if has_events or run.details().catch_ups or not operations:
-        return time_figure(run, [nodes, *panels], note)
-    return time_figure(run, panels)
+        return time_figure(run, with_faults(run, [nodes, *panels]), note)
+    return time_figure(run, with_faults(run, panels, rows_at=int(names_faults_in_place(run))))
 
 
 def fitted_roles_figure(run: RunView) -> Figure:
@@ -65,8 +69,36 @@ def fitted_roles_figure(run: RunView) -> Figure:
 
 
 def fitted_suspicion_figure(run: RunView, pairs: Sequence[Pair]) -> Figure:
-    """Plot the suspicions, and the few operations that may explain them, such as a node's join."""
-    return suspicion_figure(run, pairs, _listed_operations(run))
+    """Plot why one pair suspects, all suspicions, and the few operations that may explain them.
+
+    If the user has named ``pairs``, only those are drawn, with their suspicion levels if they have
+    any.
+    """
+    suspicions = shown_suspicions(run)
+    if pairs:
+        suspicions = [one for one in suspicions if (one.monitor, one.target) in pairs]
+    panels = level_panels(run, pairs) if pairs else []
+    silences = {} if panels else most_telling_silences(run, suspicions, pairs[:MAX_PANELS])
+    unexplained = [pair for pair in pairs if pair not in silences]
+    if unexplained or not (suspicions or silences):
+        check_reported(run, unexplained)
+    timed = (name for one in silences.values() for name in one.timeouts)
+    known = dict.fromkeys([*timed, *(key[0] for key in (*run.facts.suspicions, *levels(run)))])
+    detectors = sorted(known, key=[*run.thresholds, *known].index)
+    panels += (silence_panel(run, *one, suspicions, detectors) for one in silences.items())
+    panels.append(suspicions_panel(run, suspicions, detectors, has_letters=not panels))
+    notes = []
+    if len({one.monitor for one in suspicions}) > 1:
+        notes.append("each stripe of a row is one monitor")
+    drifting = {node for _, node, kind in run.lifecycle if kind == "clock"}
+    notes += (f"{node}'s timeouts run on its own clock" for node, _ in silences if node in drifting)
+    stacked = with_faults(run, [*panels, *_listed_operations(run)], rows_at=len(panels))
+    return time_figure(run, stacked, " · ".join(notes))
+
+
+def has_only_silences(run: RunView) -> bool:
+    """Return whether the run is one of heartbeats that were all in time, and of nothing else."""
+    return not run.observations and bool(most_telling_silences(run, ()))
 
 
 def has_latencies(run: RunView) -> bool:
@@ -92,7 +124,7 @@ def _voter_lanes(run: RunView) -> list[Lane]:
     changes = [*voters[:1], *(new for old, new in pairwise(voters) if new.text != old.text)]
     ends = [*(one.from_us for one in changes[1:]), run.end_us]
     lanes = [
-        Lane(shorten_label(f"voters {one.text}", 30), bars, COLOURS[2])
+        Lane(shorten_label(f"voters {one.text}", 30), bars, COLOURS[7])
         for one, end_us in zip(changes, ends, strict=False)
         if (bars := clip_spans([(one.from_us, end_us)], run.span))
     ]

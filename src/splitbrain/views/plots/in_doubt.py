@@ -7,9 +7,12 @@ from collections import Counter
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from splitbrain.report.number_format import duration
 from splitbrain.sim.check.commit import Transaction, TransactionStep
 from splitbrain.views.plots.canvas import font_scale, paper
 from splitbrain.views.plots.errors import PlotError
+from splitbrain.views.plots.fault_names import with_faults
+from splitbrain.views.plots.label_layout import LabelLayout
 from splitbrain.views.plots.single_run_results import RunView, Span
 from splitbrain.views.plots.style import (
     COLOURS,
@@ -22,8 +25,9 @@ from splitbrain.views.plots.style import (
 )
 from splitbrain.views.plots.swimlanes import (
     Lane,
+    clip_spans,
     draw_bars,
-    fault_panel,
+    is_instant,
     lanes_height,
 )
 from splitbrain.views.plots.timeline import MAX_NODE_LANES, draw_nodes
@@ -52,6 +56,15 @@ class TransactionOutcome(NamedTuple):
     began_us: int
     outcome: str
     outcome_us: int = 0
+
+
+class _Wait(NamedTuple):
+    """The part of a period of doubt that the window shows, and the length of all of it."""
+
+    transaction: str
+    node: str
+    span: Span
+    length_us: int | None
 
 
 def _transactions(run: RunView) -> list[NamedTransaction]:
@@ -130,13 +143,20 @@ def in_doubt_figure(run: RunView) -> Figure:
         axes.set_yticklabels(
             [f"{node} (coordinator)" if node in coordinators else node for node in nodes]
         )
+        if run.is_fitted:
+            axes.tick_params(axis="y", pad=7)  # a marker at the start of the run is not clipped
+        axes.set_ylim(top=-1)  # room for the first row's labels
+        labels = LabelLayout(run.span, _CHAR_WIDTH * text_magnification(axes))
+        wait = _longest_wait(run, nodes) if run.is_fitted else None
+        if wait is not None:
+            _label_wait(axes, run, nodes.index(wait.node), wait, labels)
         if not is_crowded:
-            axes.set_ylim(top=-1)  # room for the first row's labels
-            _label_transactions(axes, run, nodes, transactions)
+            _label_transactions(axes, run, nodes, transactions, labels, wait)
         for row, node in enumerate(nodes):
             draw_bars(axes, row, Lane(node, doubts.get(node, ()), DOUBT_COLOUR), run.span, 0.34)
 
-    panels = [(1.9 * lanes_height(len(nodes)), draw), *fault_panel(run)]
+    height = 1.9 * lanes_height(len(nodes)) + (0.5 if run.is_fitted else 0)
+    panels = with_faults(run, [(height, draw)])
     left_out = len(run.nodes) - len(nodes)
     counts = Counter(one.outcome for one in transactions)
     totals = ", ".join(f"{number:,} {outcome}" for outcome, number in counts.items())
@@ -162,7 +182,7 @@ def _draw_decisions(
         if not shown:
             return []
         x, y = [seconds(t) for t, _ in shown], [nodes.index(node) + shift for _, node in shown]
-        return [*axes.plot(x, y, marker, zorder=3, **look)]
+        return [*axes.plot(x, y, marker, zorder=3, clip_on=not run.is_fitted, **look)]
 
     if as_ticks:  # commits above the bars of doubt, and aborts below
         tick: dict[str, Any] = {"ms": 5 * font_scale(), "mew": 1}
@@ -178,29 +198,60 @@ def _draw_decisions(
     return lines
 
 
+def _longest_wait(run: RunView, nodes: Sequence[str]) -> _Wait | None:
+    """Return the longest period of doubt, unless it is too short to be seen."""
+    waits = []
+    for name, _, doubts in _transactions(run):
+        for doubt in doubts:
+            from_us, until_us = doubt.start.at_us, doubt.until_us
+            length_us = None if until_us is None else until_us - from_us
+            for span in clip_spans(spans_until([(from_us, until_us)], run.end_us), run.span):
+                if doubt.start.node in nodes and not is_instant(span, run.span):
+                    waits.append(_Wait(truncate_label(name, 16), doubt.start.node, span, length_us))
+    return max(waits, key=lambda one: one.span[1] - one.span[0], default=None)
+
+
+def _label_wait(axes: Axes, run: RunView, row: int, wait: _Wait, labels: LabelLayout) -> None:
+    length = "until the end" if wait.length_us is None else f"for {duration(wait.length_us)}"
+    text = f"{wait.transaction} in doubt {length}"
+    letters = len(text) * 8 // 7  # its font is larger than that of the outcomes
+    start, end = wait.span
+    is_at_start = labels.take(start, row, letters)
+    if is_at_start or labels.take(end, row, letters, before=True):
+        place = {"xytext": (2 if is_at_start else 0, 0), "ha": "left" if is_at_start else "right"}
+        at = seconds(start if is_at_start else end), row - 0.33
+        annotate(axes, text, at, fontsize=8, va="bottom", boxed=True, zorder=4, **place)
+
+
 def _label_transactions(
-    axes: Axes, run: RunView, nodes: Sequence[str], transactions: Sequence[TransactionOutcome]
+    axes: Axes,
+    run: RunView,
+    nodes: Sequence[str],
+    transactions: Sequence[TransactionOutcome],
+    labels: LabelLayout,
+    wait: _Wait | None,
 ) -> None:
-    """Write each outcome above the coordinator's row at its time.
+    """Write each outcome above the coordinator's row at its time, that of the longest wait first.
 
     A label is dropped if it would cover another label, or a transaction with another outcome.
     """
     char_us = _CHAR_WIDTH * text_magnification(axes) * (run.end_us - run.begin_us)
-    free_from: dict[str, float] = dict.fromkeys(nodes, run.begin_us)
     ordered = sorted(transactions, key=lambda one: one.outcome_us)
     times = [one.outcome_us for one in ordered]
-    for name, node, _, outcome, outcome_us in ordered:
+    first = [one for one in ordered if wait is not None and one.name == wait.transaction]
+    for transaction in (*first, *(one for one in ordered if one not in first)):
+        name, node, _, outcome, outcome_us = transaction
         text = f"{name} {outcome}"
         width = len(text) * char_us
         # A label that moved would stand over another transaction. It ends at its own if the edge,
         # or the label of a violation, leaves no room to the right.
         ends_there = outcome_us + width > run.end_us or outcome_us == run.violated_us
         at = outcome_us - width if ends_there else outcome_us
-        if node not in nodes or at < free_from[node]:
+        if node not in nodes or at < run.begin_us:
             continue
         below = ordered[bisect_left(times, at) : bisect_left(times, at + width)]
-        if all(one.outcome == outcome for one in below if one.coordinator == node):
-            free_from[node] = at + width + char_us
+        is_clear = all(one.outcome == outcome for one in below if one.coordinator == node)
+        if (is_clear or transaction in first) and labels.take(at, nodes.index(node), len(text)):
             place = (seconds(outcome_us), nodes.index(node) - 0.42)
             side = "right" if ends_there else "left"
             annotate(axes, text, place, xytext=(0, 0), ha=side, va="bottom", boxed=True)

@@ -2,16 +2,19 @@
 
 from __future__ import annotations
 
+import math
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
+from splitbrain.report.number_format import duration
 from splitbrain.report.run_timeline.leaders import WITHOUT_TERMS
 from splitbrain.sim.check.elections import Leadership
-from splitbrain.views.plots.canvas import ink
-from splitbrain.views.plots.client_operations import draw_latencies, outcome_lanes
+from splitbrain.views.plots.canvas import ink, paper
+from splitbrain.views.plots.client_operations import draw_latencies, outcomes_panel
 from splitbrain.views.plots.diverging_logs import logs_panel
 from splitbrain.views.plots.errors import PlotError
+from splitbrain.views.plots.fault_names import with_faults
 from splitbrain.views.plots.single_run_results import RunView, Span
 from splitbrain.views.plots.style import (
     COLOURS,
@@ -25,9 +28,7 @@ from splitbrain.views.plots.swimlanes import (
     Lane,
     clip_spans,
     draw_bars,
-    fault_panel,
     lanes_height,
-    lanes_panel,
     subtract_spans,
 )
 from splitbrain.views.plots.timeline import MAX_NODE_LANES, Overlay, draw_nodes, hidden_nodes_note
@@ -40,6 +41,7 @@ if TYPE_CHECKING:
 
 LEADER_COLOUR = COLOURS[0]
 CANDIDATE_COLOUR = COLOURS[5]
+_CHAR_WIDTH = 0.0105  # as a fraction of the axis
 _LABEL_WIDTH = 0.075  # width of a term label, as a fraction of the axis
 
 
@@ -69,11 +71,11 @@ def roles_figure(
     def draw(axes: Axes) -> None:
         _draw_leaders(axes, run, nodes, led, overlay(axes, run, nodes) if overlay else ())
 
-    panels: list[Panel] = [
-        (lanes_height(len(nodes)) + 0.1, draw),
-        *fault_panel(run),
-        *(latency_panels(run) if operations is None else operations),
-    ]
+    rows = len(nodes) + bool(_lost_majorities(run))
+    below = latency_panels(run) if operations is None else operations
+    panels = with_faults(
+        run, [(lanes_height(rows) + (0.35 if run.is_fitted else 0.1), draw), *below]
+    )
     more = hidden_nodes_note(run, nodes, (one.node for one in led), "never led")
     if logs := logs_panel(run):
         note = "each cell of a log shows its entry's term; a red outline marks an overwritten entry"
@@ -93,8 +95,10 @@ def _leaderships(run: RunView) -> Sequence[Leadership]:
 def latency_panels(run: RunView) -> list[Panel]:
     """Return the panels of the operations' latencies and outcomes, if there are operations."""
     out = run.outages
-    outcomes = lanes_panel(outcome_lanes(run, out), run.span)
-    return [(1.6, lambda axes: draw_latencies(axes, run, out)), *outcomes] if outcomes else []
+    if not run.operations and not out.windows:
+        return []
+    height = 1.3 if run.is_fitted else 1.6
+    return [(height, lambda axes: draw_latencies(axes, run, out)), *outcomes_panel(run)]
 
 
 # -- leaders ------------------------------------------------------------------------------------
@@ -140,6 +144,30 @@ def _draw_leaders(
         draw_bars(axes, row, lane, run.span, linewidth=0.3, edgecolor="white")
         if WITHOUT_TERMS.isdisjoint(run.protocols):
             _label_terms(axes, row, node, run, own)
+    if lost := _lost_majorities(run):
+        _draw_lost_majorities(axes, run, len(nodes), lost)
+
+
+def _lost_majorities(run: RunView) -> list[Span]:
+    return clip_spans(run.details().lost_majorities, run.span) if run.is_fitted else []
+
+
+def _draw_lost_majorities(axes: Axes, run: RunView, row: int, lost: Sequence[Span]) -> None:
+    """Draw a bracket under the nodes' rows for each period, and name the longest."""
+    x = [at for start, end in lost for at in (seconds(start), seconds(end), math.nan)]
+    axes.plot(x, [row] * len(x), color=ink(), linewidth=1.0, marker="|", markersize=7)
+    axes.set_ylim(bottom=row + 0.6)
+    start, end = max(lost, key=lambda span: span[1] - span[0])
+    text = f"no majority for {duration(end - start)}" if end < run.end_us else "no majority"
+    width_us = _CHAR_WIDTH * len(text) * text_magnification(axes) * (run.end_us - run.begin_us)
+    if end - start > width_us:
+        at_us, place = (start + end) // 2, {"xytext": (0, 0), "ha": "center"}
+    elif run.end_us - end > width_us:
+        at_us, place = end, {"xytext": (4, 0), "ha": "left"}
+    else:
+        at_us, place = start, {"xytext": (-4, 0), "ha": "right"}
+    box = {"boxstyle": "square,pad=0.15", "fc": paper(), "ec": "none"}
+    annotate(axes, text, (seconds(at_us), row), fontsize=8, va="center", bbox=box, **place)
 
 
 def _label_terms(

@@ -15,12 +15,13 @@ from splitbrain.views.plots.fitted_plots import (
     fitted_operations_figure,
     fitted_roles_figure,
     fitted_suspicion_figure,
+    has_only_silences,
     without_idle_time,
 )
 from splitbrain.views.plots.in_doubt import doubt_intervals, in_doubt_figure
 from splitbrain.views.plots.leadership import has_election, roles_figure
 from splitbrain.views.plots.plot_filters import Choice
-from splitbrain.views.plots.rumor_spread import gossip_figure
+from splitbrain.views.plots.rumor_spread import gossip_figure, until_last_news
 from splitbrain.views.plots.single_run_results import RunView, view
 from splitbrain.views.plots.spacetime import spacetime_figure
 from splitbrain.views.plots.style import FORMATS, plot_style, save
@@ -170,27 +171,30 @@ def run_figure(run: RunResult | RunView | str | Path, kind: str, choice: Choice)
 
 def fitted_figure(run: RunView, kind: str, choice: Choice = WHOLE_RUN) -> Figure:
     """Draw a plot whose kind the user has not named, with the panels that suit the run."""
-    if not _has_room_for_more_panels():
+    may_grow = kind in ("operations", "timeline", "roles")
+    if current_canvas().ax is not None or (may_grow and not _has_room_for_more_panels()):
         return run_figure(run, kind, choice)
     run = replace(run, is_fitted=True)
     shown = run if choice.window is None else run.within(choice.window)
-    if kind == "suspicion":
+    if kind == "suspicion" or (kind == "timeline" and has_only_silences(shown)):
         return fitted_suspicion_figure(shown, choice.pairs)
+    if kind == "gossip" and choice.window is None:
+        return gossip_figure(until_last_news(run))
     if kind in _FITTED:
         return _FITTED[kind](without_idle_time(run) if choice.window is None else shown)
     return run_figure(run, kind, choice)
 
 
 def _has_room_for_more_panels() -> bool:
-    """Return False for the caller's axes, and for a low figure whose size the caller has fixed."""
+    """Return False for a low figure whose size the caller has fixed."""
     canvas = current_canvas()
     if canvas.fig is not None:
         height = canvas.fig.bbox.height / canvas.fig.dpi
     elif size := canvas.size or customized("figure.figsize"):
         height = size[1]
     else:
-        return canvas.ax is None
-    return canvas.ax is None and bool(height >= _MIN_FITTED_HEIGHT * font_scale())
+        return True
+    return bool(height >= _MIN_FITTED_HEIGHT * font_scale())
 
 
 # -- many runs ----------------------------------------------------------------------------------

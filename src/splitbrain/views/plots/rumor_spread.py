@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import TYPE_CHECKING
 
+from splitbrain.report.number_format import duration
 from splitbrain.sim.check.gossip import Spread, measure_spread
 from splitbrain.views.plots.canvas import current_canvas, ink
 from splitbrain.views.plots.errors import PlotError
+from splitbrain.views.plots.fault_names import with_faults
 from splitbrain.views.plots.single_run_results import RunView
 from splitbrain.views.plots.style import (
     COLOURS,
@@ -20,7 +23,7 @@ from splitbrain.views.plots.style import (
     time_figure,
     truncate_label,
 )
-from splitbrain.views.plots.swimlanes import fault_panel, shade
+from splitbrain.views.plots.swimlanes import shade
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -44,9 +47,12 @@ def gossip_figure(run: RunView) -> Figure:
         )
     whole = sum(len(one.times) == one.n for one in rumors.values())
     note = f"{whole} of {len(rumors)} rumors reached all {len(run.nodes)} nodes"
+    if run.is_fitted and len(rumors) == 1:
+        (only_rumor,) = rumors.values()
+        note = f"the rumor reached {len(only_rumor.times):,} of {only_rumor.n:,} nodes"
     if len(rumors) <= MAX_LABELLED_RUMORS:
         panels = [(2.9, lambda axes: _draw_named(axes, run, rumors))]
-        figure = time_figure(run, [*panels, *fault_panel(run)], note)
+        figure = time_figure(run, with_faults(run, panels), note)
     else:
         figure, (only,) = new_figure([2.9])
         _draw_many(only, run, rumors)
@@ -56,6 +62,21 @@ def gossip_figure(run: RunView) -> Figure:
     axes.axhline(100, color=ink(), linewidth=0.8, linestyle=(0, (2, 2)))
     axes.set_ylim(0, 105)
     return figure
+
+
+def until_last_news(run: RunView) -> RunView:
+    """End the window soon after the last news, fault or violation."""
+    rumors = run.facts.rumors
+    if not 0 < len(rumors) <= MAX_LABELLED_RUMORS:  # many rumors have a time axis of their own
+        return run
+    times = [one.arrivals[-1].at_us for one in rumors]
+    times += (fault.end_us or fault.start_us for fault in run.faults)
+    last_us = max(*times, run.violated_us or 0)
+    end_us = last_us + max(1, last_us // 6)
+    if last_us == 0 or end_us > 0.9 * run.end_us:
+        return run
+    note = f"no node learns anything in the rest of the run, which lasts {duration(run.end_us)}"
+    return replace(run.within((0, end_us)), note=note)
 
 
 def _spreads(run: RunView) -> dict[str, Spread]:
@@ -80,9 +101,11 @@ def _steps(one: Spread, start_us: int, end_us: int) -> tuple[list[float], list[f
 
 
 def _draw_named(axes: Axes, run: RunView, rumors: dict[str, Spread]) -> None:
-    shade(axes, run, letters=True)
+    shade(axes, run, letters=True, with_stops=True)
     for number, (rumor, one) in enumerate(rumors.items()):
         draw_steps(axes, number, truncate_label(rumor, 20), *_steps(one, 0, run.end_us))
+    if run.is_fitted and len(rumors) == 1:
+        return
     if current_canvas().ax is None:
         legend_above(axes, 1.05, title="rumor")
     else:

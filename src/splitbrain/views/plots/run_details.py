@@ -20,6 +20,7 @@ from splitbrain.sim.check.stream import NodeEvent
 from splitbrain.sim.cluster import OperationRecord
 from splitbrain.sim.trace.replay import StateReplay
 from splitbrain.views.plots.listed_operations import MAX_LISTED, ListedOperation, list_operations
+from splitbrain.views.plots.majority import find_lost_majorities
 from splitbrain.views.plots.observation_labels import observation_labels
 
 _MAX_LABELLED = 12  # observations of one kind
@@ -65,6 +66,7 @@ class RunDetails:
         differences: In how many entries of that field they differ, over time.
         disagreements: The periods in which they differ.
         commit_points: When each commit that waited for an fsync became durable, by its step.
+        lost_majorities: When no majority was up and connected, if the nodes elect a leader.
     """
 
     history: Sequence[ListedOperation] = ()
@@ -76,6 +78,7 @@ class RunDetails:
     differences: Sequence[Difference] = ()
     disagreements: Sequence[Disagreement] = ()
     commit_points: Mapping[int, int] = field(default_factory=dict)
+    lost_majorities: Sequence[tuple[int, int]] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,16 +99,21 @@ class LazyDetails:
 def _read_details(record: RunRecord) -> RunDetails:
     is_short = len(record.history) <= MAX_LISTED
     convergence = record.convergence
+    voters = _read_voters(record)
+    has_fixed_voters = not voters and not any(find_configurations(record))
     return RunDetails(
         history=list_operations(record.history) if is_short else (),
         rare_operations=() if is_short else list_operations(_find_rare(record.history)),
         marks=_read_marks(record),
-        voters=_read_voters(record),
+        voters=voters,
         catch_ups=convergence.catch_ups,
         compared_field=convergence.field,
         differences=convergence.differences,
         disagreements=convergence.disagreements,
         commit_points=dict(record.untraced.commit_points),
+        lost_majorities=find_lost_majorities(record)
+        if has_fixed_voters and record.states.roles
+        else (),
     )
 
 

@@ -76,6 +76,7 @@ class RunSource:
     counterexample: Sequence[ListedOperation]
     checks: Sequence[Mapping[str, Any]]
     fault_events: Sequence[Event] = ()
+    has_short_trace: bool = True
 
 
 def _accrual_detectors(
@@ -121,6 +122,7 @@ def read_from_memory(run: RunResult) -> RunSource:
         recorded=tuple if recorder is None else RecordedEvents(recorder),
         counterexample=counterexample_of_run(run),
         checks=[found.to_json() for _, found in run.checks],
+        has_short_trace=recorder is None or recorder.next_id <= _MAX_REPLAYED_EVENTS,
     )
 
 
@@ -217,6 +219,7 @@ def read_from_trace(path: Path) -> RunSource:
         counterexample=counterexample_of_result(result),
         checks=result.get("checks", ()),
         fault_events=happened,
+        has_short_trace=len(trace.events) <= _MAX_REPLAYED_EVENTS,
     )
 
 

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from splitbrain.sim.units import format_duration
 from splitbrain.views.plots.canvas import font_scale, ink, paper
 from splitbrain.views.plots.errors import PlotError
+from splitbrain.views.plots.fault_names import with_faults
 from splitbrain.views.plots.label_layout import LabelLayout
 from splitbrain.views.plots.message_arrows import (
     MessageArrow,
@@ -34,7 +35,6 @@ from splitbrain.views.plots.style import (
 from splitbrain.views.plots.swimlanes import (
     Lane,
     draw_bars,
-    fault_panel,
     shade,
 )
 
@@ -180,7 +180,7 @@ def draw_diagram(run: RunView, diagram: Diagram) -> Figure:
         axes.spines["left"].set_visible(False)
         _legend(axes, kinds, found, steps)
 
-    panels = [(_LANE * max(3, len(rows)) + 0.15, draw), *fault_panel(run)]
+    panels = with_faults(run, [(_LANE * max(3, len(rows)) + 0.15, draw)])
     figure = time_figure(run, panels, f"{len(found)} messages, from {_format_span(run.span)}")
     panels_of(figure)[-1].ticklabel_format(axis="x", useOffset=False)
     return figure

@@ -10,13 +10,16 @@ from splitbrain.views.plots.errors import PlotError
 from splitbrain.views.plots.fitted_plots import has_latencies
 from splitbrain.views.plots.leadership import has_election
 from splitbrain.views.plots.registry import WHOLE_RUN, default_plot_kind, fitted_figure
-from splitbrain.views.plots.replayed_levels import heartbeat_arrivals
+from splitbrain.views.plots.silence import most_telling_silences
 from splitbrain.views.plots.single_run_results import RunView
 from splitbrain.views.plots.spacetime import DEFAULT_MESSAGES, Diagram, draw_diagram, select_diagram
 from splitbrain.views.plots.style import plot_style, render_formats
+from splitbrain.views.plots.suspicion_data import shown_suspicions
 
 if TYPE_CHECKING:
     from matplotlib.figure import Figure
+
+    from splitbrain.sim.trace.validate import Event
 
 _MAX_DIAGRAM_ROWS = 20
 """A diagram grows with each row, so that of a large cluster is unreadable and slow to draw."""
@@ -76,8 +79,14 @@ def choose_plots(run: RunView, *, may_read_messages: bool = True) -> StoredPlots
         begin, end = diagram.window if diagram else run.span
         is_missed = any(one.labels and not begin <= one.at_us <= end for one in marks)
         kinds = [default, *messages] if is_missed else [*messages, default]
-    # Of the trace, the other default plots read only these events.
-    return StoredPlots(replace(run, recorded=heartbeat_arrivals(run).copy), kinds, diagram)
+    # Of the trace, the other default plots read only the events of one pair's heartbeats.
+    heartbeats: list[Event] = []
+    if default == "suspicion" or (default == "timeline" and not run.observations):
+        for silences in most_telling_silences(run, shown_suspicions(run)).values():
+            heartbeats = silences.events
+        if heartbeats and default not in kinds:  # they show why nobody was suspected
+            kinds = [*kinds, "suspicion"]
+    return StoredPlots(replace(run, recorded=heartbeats.copy), kinds, diagram)
 
 
 def _find_diagram(run: RunView, default: str) -> Diagram | None:

@@ -10,6 +10,7 @@ from splitbrain.report.run_timeline.facts import group_by
 from splitbrain.report.run_timeline.outages import read_outages
 from splitbrain.report.run_timeline.record import RunRecord
 from splitbrain.report.run_timeline.states import read_log_terms
+from splitbrain.report.run_timeline.suspicions import Ground, find_grounds
 from splitbrain.sim.check.availability import Unavailability
 from splitbrain.sim.check.elections import Leadership
 from splitbrain.views.shown_facts import shown_facts
@@ -47,6 +48,7 @@ class Story:
         divergence: The first conflict between logs, if there is one.
         transactions: The names of the transactions that a coordinator began at a time.
         outages: The outages, as the metric ``operations`` measures them.
+        grounds: The ground of the suspicions that began at each (monitor, target, time in µs).
     """
 
     fault_words: Mapping[int, str] = field(default_factory=dict)
@@ -55,6 +57,7 @@ class Story:
     divergence: Divergence | None = None
     transactions: Mapping[tuple[str, int], Sequence[str]] = field(default_factory=dict)
     outages: Unavailability | None = None
+    grounds: Mapping[tuple[str, str, int], Ground] = field(default_factory=dict)
 
 
 def read_story(record: RunRecord) -> Story:
@@ -71,7 +74,11 @@ def read_story(record: RunRecord) -> Story:
         names.setdefault((begun.coordinator, begun.began_us), []).append(name)
     divergence = _find_divergence(record, leaderships)
     outages = read_outages(record)
-    return Story(fault_words(record), leaderships, candidacies, divergence, names, outages)
+    grounds = {
+        (one.pair.monitor, one.pair.peer, one.suspect.at_us): ground
+        for one, ground in zip(record.facts.suspicions, find_grounds(record), strict=True)
+    }
+    return Story(fault_words(record), leaderships, candidacies, divergence, names, outages, grounds)
 
 
 def _find_divergence(record: RunRecord, leaderships: Sequence[Leadership]) -> Divergence | None:

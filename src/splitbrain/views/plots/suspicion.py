@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import partial
 from itertools import pairwise
 from statistics import median
 from typing import TYPE_CHECKING, Any
 
+from splitbrain.report.run_timeline.facts import group_by
 from splitbrain.views.plots.canvas import font_scale, ink
 from splitbrain.views.plots.errors import PlotError
 from splitbrain.views.plots.replayed_levels import replay_levels
-from splitbrain.views.plots.single_run_results import RunView, Span
+from splitbrain.views.plots.single_run_results import RunView
 from splitbrain.views.plots.style import (
     BLACK,
     Panel,
@@ -22,21 +24,24 @@ from splitbrain.views.plots.style import (
     time_figure,
 )
 from splitbrain.views.plots.suspicion_data import (
+    Ground,
     Key,
     Level,
+    ShownSuspicion,
     choose_pairs,
     levels,
     pair_name,
+    shown_suspicions,
     suspicion_intervals,
 )
-from splitbrain.views.plots.swimlanes import Lane, clip_spans, fault_lanes, lanes_panel, shade
+from splitbrain.views.plots.suspicion_data import Pair as Pair
+from splitbrain.views.plots.swimlanes import Lane, fault_lanes, is_instant, lanes_panel, shade
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
     from matplotlib.figure import Figure
 
 
-Pair = tuple[str, str]
 MAX_PANELS = 6
 MAX_SUSPICION_LANES = 16
 _WITHOUT_CURVE = "#5A5A5A"
@@ -66,20 +71,19 @@ def suspicion_figure(
     def panel(detector: str) -> Panel:
         return 1.45, lambda axes: _draw_levels(axes, run, detector, chosen, sampled)
 
-    others = [] if pairs else _other_suspicions(run, chosen, suspicions)
+    visible = group_by(shown_suspicions(run), lambda one: (one.detector, one.monitor, one.target))
+    others = [] if pairs else _other_suspicions(chosen, visible)
     drawn = list(dict.fromkeys([*chosen, *(key[1:] for key in others)]))
     keys = [*((detector, *pair) for detector in detectors for pair in chosen), *others]
     lanes = [
-        *_suspect_lanes(run, suspicions, keys, chosen if shown else []),
+        *_suspect_lanes(run, visible, keys, chosen if shown else []),
         *_stop_lanes(run, drawn),
         *fault_lanes(run),
     ]
-    selection = _describe_selection(run, drawn, suspicions)
-    notes = ["choose other pairs with --pair"] if selection else []
-    if not shown:
-        notes.append("no levels: the detector has none, or sample_every is not set")
-    else:
-        notes.append("levels are clipped at twice the threshold")
+    selection = _describe_selection(run, drawn, visible)
+    notes = ["levels are clipped at twice the threshold"] if shown else []
+    if any(one.ground is Ground.PARTITION for key in keys for one in visible.get(key, ())):
+        notes.append("hatched suspicions are across a partition")
     if len(shown) < len(detectors) and shown:
         notes.append(f"levels of {len(shown)} of {len(detectors)} detectors")
     if any((d, *pair) not in sampled for d in shown for pair in chosen):
@@ -97,24 +101,43 @@ def suspicion_figure(
     return figure
 
 
+def level_panels(run: RunView, pairs: Sequence[Pair]) -> list[Panel]:
+    """Return a panel for each detector that has levels for some of the ``pairs``."""
+    sampled = levels(run) or replay_levels(run, pairs)
+    found = dict.fromkeys(key[0] for key in sampled if key[1:] in pairs)
+    detectors = sorted(found, key=[*run.thresholds, *found].index)[:MAX_PANELS]
+
+    def draw(axes: Axes, detector: str) -> None:
+        _draw_levels(axes, run, detector, pairs, sampled)
+        shade(axes, run, letters=detector == detectors[0], with_stops=True)
+        if detector == detectors[0]:
+            _legend(axes, pairs, "")
+
+    return [(1.45, partial(draw, detector=detector)) for detector in detectors]
+
+
+def check_reported(run: RunView, pairs: Sequence[Pair]) -> None:
+    """Raise PlotError if no detector has reported anything, or nothing on one of the ``pairs``."""
+    _check(pairs, [*levels(run), *suspicion_intervals(run)])
+
+
 def _other_suspicions(
-    run: RunView, chosen: Sequence[Pair], suspicions: dict[Key, list[Span]]
+    chosen: Sequence[Pair], visible: dict[Key, list[ShownSuspicion]]
 ) -> list[Key]:
     """Return the suspicions in the window that ``chosen`` omits; none if there are too many."""
-    visible = [key for key, times in suspicions.items() if clip_spans(times, run.span)]
     if len(visible) > MAX_SUSPICION_LANES:
         return []
     return [key for key in visible if key[1:] not in chosen]
 
 
 def _describe_selection(
-    run: RunView, chosen: Sequence[Pair], suspicions: dict[Key, list[Span]]
+    run: RunView, chosen: Sequence[Pair], suspicions: dict[Key, list[ShownSuspicion]]
 ) -> str:
     """Say how many of the pairs and of their suspicions are shown; "" if no pair is left out."""
-    nodes = len({*run.nodes, *(node for key in suspicions for node in key[1:])})
+    nodes = len({*run.nodes, *(node for key in suspicion_intervals(run) for node in key[1:])})
     if len(chosen) >= nodes * (nodes - 1):
         return ""
-    visible = [(key[1:], len(clip_spans(times, run.span))) for key, times in suspicions.items()]
+    visible = [(key[1:], len(own)) for key, own in suspicions.items()]
     shown, total = sum(n for pair, n in visible if pair in chosen), sum(n for _, n in visible)
     if total and shown == total:
         return "every suspicion is shown"
@@ -192,7 +215,10 @@ def _legend(axes: Axes, pairs: Sequence[Pair], selection: str) -> None:
 
 
 def _suspect_lanes(
-    run: RunView, suspicions: dict[Key, list[Span]], keys: Sequence[Key], curves: Sequence[Pair]
+    run: RunView,
+    suspicions: dict[Key, list[ShownSuspicion]],
+    keys: Sequence[Key],
+    curves: Sequence[Pair],
 ) -> list[Lane]:
     """Return a row for each key, by detector and target. A pair with a curve has its colour."""
     colours = {pair: curve_style(number)["color"] for number, pair in enumerate(curves)}
@@ -204,14 +230,18 @@ def _suspect_lanes(
         detector, monitor, target = key
         return detectors.index(detector), places.get(target, 0), places.get(monitor, 0)
 
-    return [
-        Lane(
+    lanes = []
+    for detector, monitor, target in sorted(keys, key=order):
+        own = suspicions.get((detector, monitor, target), [])
+        lane = Lane(
             f"{detector}: {monitor} suspects {target}",
-            suspicions.get((detector, monitor, target), []),
+            [one.span for one in own],
             colours.get((monitor, target), plain),
+            ticks=[one.span[0] for one in own if is_instant(one.span, run.span)],
+            hatched=[one.parts()[0][1] for one in own if one.ground is Ground.PARTITION],
         )
-        for detector, monitor, target in sorted(keys, key=order)
-    ]
+        lanes.append(lane)
+    return lanes
 
 
 def _stop_lanes(run: RunView, pairs: Sequence[Pair]) -> list[Lane]:

@@ -3,13 +3,64 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
+from typing import NamedTuple
 
+from splitbrain.report.run_timeline.suspicions import Ground as Ground
 from splitbrain.views.plots.single_run_results import RunView, Span
 from splitbrain.views.suspicion_series import LEVEL_KINDS, most_informative_pairs, read_levels
 from splitbrain.views.suspicion_series import Level as Level
 
 Key = tuple[str, str, str]
 """Identifies a suspicion time series: (detector name, monitoring node, target node)."""
+Pair = tuple[str, str]
+"""(monitor, target)."""
+
+
+class ShownSuspicion(NamedTuple):
+    """The part of a suspicion that lies in the plotted window. Its ``span`` may be empty.
+
+    ``crash_us`` is when the target of a mistake crashed, which makes the rest of it right.
+    """
+
+    detector: str
+    monitor: str
+    target: str
+    span: Span
+    ground: Ground
+    crash_us: int | None = None
+
+    def parts(self) -> list[tuple[Ground, Span]]:
+        """Split the suspicion where its ground changes."""
+        start, end = self.span
+        if self.crash_us is None:
+            return [(self.ground, self.span)]
+        if self.crash_us <= start:
+            return [(Ground.DOWN, self.span)]
+        return [(self.ground, (start, self.crash_us)), (Ground.DOWN, (self.crash_us, end))]
+
+
+def shown_suspicions(run: RunView) -> list[ShownSuspicion]:
+    """Return all suspicions in the window, including those that last no time."""
+    shown = []
+    downs_of: dict[str, list[Span]] = {}
+    for (detector, monitor, target), own in run.facts.suspicions.items():
+        if target not in downs_of:
+            downs_of[target] = run.downs(target)
+        downs = downs_of[target]
+        for start, until in own.periods:
+            end = run.end_us if until is None else min(until, run.end_us)
+            if start > run.end_us or (start < run.begin_us and end <= run.begin_us):
+                continue
+            ground = run.story.grounds.get((monitor, target, start))
+            if ground is None:  # a view that the caller has built
+                is_down = any(from_us <= start < to_us for from_us, to_us in downs)
+                ground = Ground.DOWN if is_down else Ground.NONE
+            crashes = (at for at, _ in downs if start < at < end and ground is not Ground.DOWN)
+            span = max(start, run.begin_us), end
+            shown.append(
+                ShownSuspicion(detector, monitor, target, span, ground, next(crashes, None))
+            )
+    return shown
 
 
 def pair_name(pair: tuple[str, str]) -> str:

@@ -25,15 +25,22 @@ if TYPE_CHECKING:
 
 FAULT = "#808080A0"
 BAND = "#80808040"  # translucent, so that overlapping faults are darker
+_PALE_BAND = "#80808026"
 _BAND_EDGE = "#808080"
 MAX_FAULTS = 8
+_MAX_NAMED_FAULTS = 4
+_MAX_NAME_LENGTH = 64
+_MIN_BAR_SHARE = 1 / 400  # of the axis: about as wide as a tick
 _THICK = 0.64  # of a bar, as a fraction of its row
 _CHARS_PER_ROW = 124  # characters of a lane's label and text that fit across a default plot
 
 
 @dataclass(frozen=True, slots=True)
 class Lane:
-    """One row of a timeline plot: bars for intervals, markers for instants, and optional text."""
+    """One row of a timeline plot: bars for intervals, markers for instants, and optional text.
+
+    ``ticks`` stand for bars that are too short to see, and ``hatched`` singles out parts of bars.
+    """
 
     label: str
     bars: Sequence[Span]
@@ -42,6 +49,8 @@ class Lane:
     text: str = ""
     marks: Sequence[int] = ()
     is_alarm: bool = False
+    ticks: Sequence[int] = ()
+    hatched: Sequence[Span] = ()
 
 
 def lanes_height(count: int) -> float:
@@ -71,6 +80,12 @@ def draw_lanes(axes: Axes, lanes: Sequence[Lane], span: Span) -> None:
             _annotate_above(axes, row, lane, span, columns)
             height, thick = row + 0.3, 0.22
         draw_bars(axes, height, lane, span, thick)
+        over = Lane(lane.label, lane.hatched, paper(), "////")
+        draw_bars(axes, height, over, span, thick, facecolor="none", linewidth=0)
+        if lane.ticks:  # a collection, so that the lines of a caller's figure stay the same
+            times = [seconds(at) for at in lane.ticks]
+            ends = height - thick / 2, height + thick / 2
+            axes.vlines(times, *ends, color=lane.colour, linewidth=1.6, clip_on=False)
         if lane.marks:
             times = [seconds(at) for at in lane.marks]
             axes.plot(
@@ -104,6 +119,11 @@ def clip_spans(bars: Iterable[Span], span: Span) -> list[Span]:
     """Clip the intervals in ``bars`` to ``span``, dropping those outside it."""
     cut_off = [(max(start, span[0]), min(end, span[1])) for start, end in bars]
     return [(start, end) for start, end in cut_off if start < end]
+
+
+def is_instant(bar: Span, span: Span) -> bool:
+    """Return whether a bar is too short to be seen on an axis that shows ``span``."""
+    return bar[1] - bar[0] < _MIN_BAR_SHARE * (span[1] - span[0])
 
 
 def subtract_spans(span: Span, holes: Iterable[Span]) -> list[Span]:
@@ -160,10 +180,10 @@ def _ink_of(lane: Lane) -> Any:
 def fault_lanes(run: RunView) -> list[Lane]:
     """Return a row for each of the window's first `MAX_FAULTS` faults, and one for the rest.
 
-    A default plot has one more row, for the violation.
+    A default plot has no rows for a few faults, but it has one for the violation.
     """
     lanes = []
-    for letter, fault, lasted in _visible_faults(run):
+    for letter, fault, lasted in () if names_faults_in_place(run) else visible_faults(run):
         marks = () if lasted else (fault.start_us,)
         lanes.append(Lane(f"fault {letter}", lasted, FAULT, text=fault.text, marks=marks))
     if rest := lanes[MAX_FAULTS:]:
@@ -176,7 +196,15 @@ def fault_lanes(run: RunView) -> list[Lane]:
     return lanes
 
 
-def _visible_faults(run: RunView) -> Iterator[tuple[str, FaultSpan, list[Span]]]:
+def names_faults_in_place(run: RunView) -> bool:
+    """Return whether the faults are few enough to be named where they begin, in a default plot."""
+    if not run.is_fitted:
+        return False
+    texts = [fault.text for _, fault, _ in islice(visible_faults(run), _MAX_NAMED_FAULTS + 1)]
+    return 0 < len(texts) <= _MAX_NAMED_FAULTS and max(map(len, texts)) <= _MAX_NAME_LENGTH
+
+
+def visible_faults(run: RunView) -> Iterator[tuple[str, FaultSpan, list[Span]]]:
     """Yield each fault in the window, with its letter and its clipped interval, if it has one."""
     for number, fault in enumerate(run.faults):
         lasted = clip_spans([_fault_interval(fault, run)], run.span)
@@ -190,7 +218,7 @@ def cut_off_intervals(run: RunView) -> dict[str, list[Span]]:
     If several groups are the largest, all are cut off.
     """
     found: dict[str, list[Span]] = {}
-    for _, fault, lasted in _visible_faults(run):
+    for _, fault, lasted in visible_faults(run):
         sizes = [*map(len, fault.groups)]
         is_tied = len(sizes) > 1 and sizes[-1] == sizes[-2]
         for node in chain(*(fault.groups if is_tied else fault.groups[:-1])):
@@ -205,10 +233,20 @@ def _fault_interval(fault: FaultSpan, run: RunView) -> Span:
     return fault.start_us, fault.end_us
 
 
-def shade(axes: Axes, run: RunView, *, letters: bool) -> None:
-    """Shade the interval of each fault. If ``letters`` is true, label the bands A, B, …."""
+def shade(axes: Axes, run: RunView, *, letters: bool, with_stops: bool = False) -> None:
+    """Shade the interval of each fault. If ``letters`` is true, label the bands A, B, ….
+
+    Faults that are named in place get a line where they begin, and no letter. Of those, a crash or
+    a pause gets a band only ``with_stops``, which is for a plot that has no rows of nodes.
+    """
+    if names_faults_in_place(run):
+        for _, fault, lasted in visible_faults(run):
+            for start, end in lasted if fault.lasts or with_stops else ():
+                axes.axvspan(seconds(start), seconds(end), fc=_PALE_BAND, lw=0, zorder=0)
+            axes.axvline(seconds(fault.start_us), color=ink(), linewidth=0.8, zorder=0.8)
+        return
     labels: dict[int, tuple[float, str]] = {}  # bands with nearly the same centre share a label
-    for letter, _, lasted in islice(_visible_faults(run), MAX_FAULTS):
+    for letter, _, lasted in islice(visible_faults(run), MAX_FAULTS):
         for start, end in lasted:
             axes.axvspan(seconds(start), seconds(end), fc=BAND, ec=_BAND_EDGE, lw=0.6, zorder=0)
             centre, near = (start + end) / 2, (run.end_us - run.begin_us) / 60

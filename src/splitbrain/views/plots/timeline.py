@@ -93,10 +93,12 @@ def draw_nodes(axes: Axes, run: RunView, nodes: Sequence[str], more: Sequence[Ar
     ups = {node: subtract_spans(run.span, run.downs(node)) for node in nodes}
     lanes = [Lane(node, ups[node], UP) for node in nodes]
     draw_lanes(axes, lanes, run.span)
+    # In a default plot, orange is left to outages and doubt.
+    pause_colour = ink() if run.is_fitted else COLOURS[1]
     for row, node in enumerate(nodes):
         draw_bars(axes, row, Lane(node, run.downs(node), BLACK), run.span)
         # A paused node may still count as the leader, whose bar would hide the pause.
-        paused = Lane(node, run.pauses(node), COLOURS[1], "////")
+        paused = Lane(node, run.pauses(node), pause_colour, "////")
         draw_bars(axes, row, paused, run.span, zorder=1.8)
     cut_off = cut_off_intervals(run)
     outline: Any = {"facecolor": "none", "edgecolor": ink(), "linestyle": "--", "linewidth": 0.9}
@@ -107,7 +109,9 @@ def draw_nodes(axes: Axes, run: RunView, nodes: Sequence[str], more: Sequence[Ar
     if any(map(run.downs, nodes)):
         handles.append(Patch(facecolor=ink(), label="down"))
     if any(map(run.pauses, nodes)):
-        handles.append(Patch(facecolor=paper(), edgecolor=COLOURS[1], hatch="////", label="paused"))
+        handles.append(
+            Patch(facecolor=paper(), edgecolor=pause_colour, hatch="////", label="paused")
+        )
     if any(map(cut_off.get, nodes)):
         handles.append(Patch(label="cut off", **outline))
     legend_above(axes, 1.02, 7, handles=handles, borderaxespad=1.2, handlelength=1.6)

@@ -1,0 +1,75 @@
+"""Finds the periods in which no majority of the servers is up and connected."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from itertools import pairwise
+
+from splitbrain.report.run_timeline.faults import cuts_at
+from splitbrain.report.run_timeline.leaders import WITHOUT_TERMS
+from splitbrain.report.run_timeline.partitions import separates
+from splitbrain.report.run_timeline.record import RunRecord
+from splitbrain.sim.check.suspicion_timeline import Span
+from splitbrain.sim.trace.replay import StateReplay
+
+_MAX_WORK = 2_000_000
+"""The limit on pairs of voters times changes, above which a plot does without the majority."""
+
+
+def find_lost_majorities(record: RunRecord) -> list[Span]:
+    """Return when no running voter could reach a majority. The voters must not change."""
+    has_one_group = len(set(record.group_of.values())) == 1
+    if not has_one_group or not WITHOUT_TERMS.isdisjoint(record.protocols):
+        return []
+    stops, end_us = record.facts.stops, record.end_us
+    changes = {end_us}
+    for stop in stops:
+        changes |= {stop.from_us, end_us if stop.until_us is None else stop.until_us}
+    for cut in record.partitions:
+        changes |= {cut.began_us, end_us if cut.ended_us is None else cut.ended_us}
+    voters = _read_voters(record) if len(changes) > 1 else []
+    if not voters or len(changes) * (len(voters) ** 2 + len(stops)) > _MAX_WORK:
+        return []
+    lost: list[Span] = []
+    for from_us, to_us in pairwise(sorted(changes)):
+        stopped = {
+            stop.node
+            for stop in stops
+            if stop.from_us <= from_us and (stop.until_us is None or from_us < stop.until_us)
+        }
+        if from_us < record.untraced.startup_us or _has_majority(record, voters, stopped, from_us):
+            continue
+        start_us = lost.pop()[0] if lost and lost[-1][1] == from_us else from_us
+        lost.append((start_us, to_us))
+    return lost
+
+
+def _has_majority(
+    record: RunRecord, voters: Sequence[str], stopped: Collection[str], at_us: int
+) -> bool:
+    running = [node for node in voters if node not in stopped]
+    cuts = cuts_at(record, at_us)
+    for node in running:
+        reached = [
+            peer
+            for peer in running
+            if peer == node or not any(separates(cut, node, peer) for cut in cuts)
+        ]
+        if 2 * len(reached) > len(voters):
+            return True
+    return False
+
+
+def _read_voters(record: RunRecord) -> list[str]:
+    """Return the voters of the first configuration, or else the nodes that have a role."""
+    replay = StateReplay(record.initial_states())
+    with_role: dict[str, None] = {}
+    for boot in record.events_with(b'"kind":"start"'):
+        replay.apply(boot)
+        fields = replay.fields(boot["node"])
+        match fields.get("configuration"):
+            case {"voters": [str(), *_] as voters}:  # a spare server has none
+                return list(voters)
+        if "role" in fields:
+            with_role[boot["node"]] = None
+    return list(with_role)
