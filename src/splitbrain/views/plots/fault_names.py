@@ -29,6 +29,7 @@ class _Name(NamedTuple):
     right: float
     line: int
     ends_at_fault: bool
+    has_pointer: bool
 
 
 def with_faults(run: RunView, panels: Sequence[Panel], rows_at: int = 1) -> list[Panel]:
@@ -57,7 +58,8 @@ def _place_names(run: RunView, magnification: float) -> list[_Name]:
         left, right = (at - width, at) if ends_at_fault else (at, at + width)
         below = [one.line for one in names if left < one.right and one.left < right]
         line = max(below, default=-1) + 1
-        names.append(_Name(fault.text, at_us, left, right, line, ends_at_fault))
+        begins_in_window = at_us == fault.start_us
+        names.append(_Name(fault.text, at_us, left, right, line, ends_at_fault, begins_in_window))
     return names
 
 
@@ -75,7 +77,8 @@ def _write_names(axes: Axes, names: Sequence[_Name]) -> None:
         x = seconds(name.at_us)
         # The marker's own coordinates are points, so the pointer keeps its length in any layout.
         pointer: Any = {"marker": [(0, 0), (0, 1)], "markersize": 2 * top, "mew": 0.8, "mec": ink()}
-        axes.plot([x], [1], transform=axes.get_xaxis_transform(), clip_on=False, **pointer)
+        if name.has_pointer:
+            axes.plot([x], [1], transform=axes.get_xaxis_transform(), clip_on=False, **pointer)
         place = {
             "xycoords": axes.get_xaxis_transform(),
             "xytext": (-3 if name.ends_at_fault else 3, rise),

@@ -152,6 +152,8 @@ def sweep_figure(
     lines.add_legend(figure, grid[0])
     note = "\n".join(_note_lines(sweep, found, panels, omitted=len(wanted) - len(panels)))
     varied = join_with_and([_setting_name(sweep, path) for path, _ in sweep.vary])
+    if not current_canvas().is_returned:
+        varied = f"the {varied.removeprefix('the ')}"
     add_title_and_note(figure, note, f"{sweep.name}: the effect of {varied}")
     return figure
 

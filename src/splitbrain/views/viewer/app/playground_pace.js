@@ -7,7 +7,7 @@
 const { playground } = sb;
 const WATCHED_BEATS = 3; // before and after a line, about the number of messages in a row that are not hurried
 const ROUTINE_S = 1.5; // seconds of playback between two lines, at the default speed
-const LEAD_IN_S = 6; // seconds of playback before the first fault
+const BEFORE_FAULT_S = 6; // seconds of playback before the first fault
 
 /** Returns the periods around the times at which a line appears or changes, in order and disjoint. */
 const watchedPeriods = () => {
@@ -36,9 +36,9 @@ const planStretches = (cost) => {
     stretches.push({ from, until: split, haste: 1 }, { from: split, until, haste: 1 });
     reached = until;
   }
-  const leadIn = firstFault === Infinity ? [] : stretches.filter(({ until }) => until <= firstFault);
-  const total = leadIn.reduce((sum, { from, until, haste }) => sum + cost(from, until) / haste, 0);
-  for (const stretch of leadIn) stretch.haste *= Math.max(1, total / (LEAD_IN_S * perSecond));
+  const beforeFault = firstFault === Infinity ? [] : stretches.filter(({ until }) => until <= firstFault);
+  const total = beforeFault.reduce((sum, { from, until, haste }) => sum + cost(from, until) / haste, 0);
+  for (const stretch of beforeFault) stretch.haste *= Math.max(1, total / (BEFORE_FAULT_S * perSecond));
   return stretches.filter(({ from, until }) => from < until);
 };
 
