@@ -144,7 +144,7 @@ class Scenario:
         drawn: In a scenario that ``for_seed`` returned, the value that was drawn for each setting,
             by the setting's path.
         unavailable_after_us: A gap between successful operations counts as an outage if it is
-            longer than this. With None, the threshold is derived from each run's latencies.
+            longer than this. With None, it counts if a fault, an election or a stall explains it.
         assumptions: Overrides of what the protocols declare with ``assumes``, by name.
         time_scale_us: The time scale to which ``nemesis: auto`` fits the timing of its faults. With
             None, it is estimated from trial runs.

@@ -32,14 +32,12 @@ from splitbrain.scenarios.process.plugins import Registry
 from splitbrain.sim.check.agreement import LEARNED
 from splitbrain.sim.check.availability import (
     discount_client_pauses,
-    fault_ends_us,
-    find_outages,
-    first_fault_us,
     summarize_operations,
     to_client_operations,
 )
 from splitbrain.sim.check.elections import Elections
 from splitbrain.sim.check.gossip import measure_spread
+from splitbrain.sim.check.outages import count_in_flight, outages_of
 from splitbrain.sim.check.qos import summarise_pooled_qos
 from splitbrain.sim.check.stale_reads import failed_and_stale_fractions
 from splitbrain.sim.check.suspicion_timeline import PairRecord
@@ -210,7 +208,8 @@ def _operations(run: RunResult) -> dict[str, Any]:
 
     * ``ok``, ``fail``, ``info`` and ``open`` count the outcomes; an open operation never completed.
       ``reasons`` counts the ``fail`` and ``info`` outcomes by their reason, and ``by_operation``
-      has the figures for each type of operation.
+      has the figures for each type of operation. ``in_flight`` counts the open operations that had
+      only just been sent when the run ended, and waited in no outage.
     * ``latency_us`` has ``p50``, ``p90``, ``p99``, ``p999`` and ``max`` of the successful
       operations. ``p90`` needs at least 10 samples, ``p99`` 100, and ``p999`` 1,000.
     * ``unavailable`` has ``windows`` (``from_us``, ``to_us``, ``waiting``), ``total_us``,
@@ -218,22 +217,22 @@ def _operations(run: RunResult) -> dict[str, Any]:
       ``idle_us`` is the part of the total in which no operation was pending.
 
     Percentiles hide outages, because a blocked client sends no further requests. So the metric also
-    reports when the service was unavailable: operations were pending, and none succeeded for longer
-    than the scenario's ``unavailable_after``. Administrative operations do not count as successes
-    here. The default threshold is ten times the median latency of the slowest type of operation
-    before the first fault. If too few operations succeeded by then, it comes from the whole run,
-    without the requests that waited out a long gap. Set it if you compare runs with few requests.
+    reports the outages: the periods in which operations were pending and none succeeded, because of
+    a fault or an election. Without either, a period must be longer than ``threshold_us``, which is
+    ten times the median latency of the slowest type of operation before the first fault. Start-up
+    is no outage, unless a fault prolongs it or it never ends. If the scenario sets
+    ``unavailable_after``, every longer period counts instead, and no shorter one. Administrative
+    operations do not count as successes here.
     """
     lifecycle = run.cluster.lifecycle
     counted = discount_client_pauses(operations_of(run), lifecycle, {*run.scenario.nodes})
     served = to_client_operations(counted, lifecycle)
     threshold_us = run.scenario.unavailable_after_us
-    fault_us, ends_us = first_fault_us(run.fault_records), fault_ends_us(run.fault_records)
-    outages = find_outages(
-        served, run.end_us, threshold_us, first_fault_us=fault_us, fault_ends_us=ends_us
-    )
+    outages = outages_of(served, run.end_us, threshold_us, run.fault_records, facts_of(run).tenures)
+    operations = to_client_operations(run.history, lifecycle)
     return {
-        **summarize_operations(to_client_operations(run.history, lifecycle)),
+        **summarize_operations(operations),
+        "in_flight": count_in_flight(operations, run.end_us, outages),
         "unavailable": outages.to_json(),
     }
 

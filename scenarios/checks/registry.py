@@ -21,6 +21,7 @@ from splitbrain.scenarios.checks.deadline_advice import (
 from splitbrain.scenarios.checks.deadlines import evaluate_by_either_deadline
 from splitbrain.scenarios.checks.definition import Check, Parameters, display_name, monitor_key
 from splitbrain.scenarios.checks.failed_operations import with_failures
+from splitbrain.scenarios.checks.failovers import COMMIT_MONITOR, CommitMonitor
 from splitbrain.scenarios.checks.leadership import ROLE_MONITOR, RoleMonitor
 from splitbrain.scenarios.checks.rumor_traffic import RUMOR_TRAFFIC, RumorTraffic
 from splitbrain.scenarios.checks.search_budget import DEFERRAL, Deferral
@@ -63,10 +64,13 @@ def attach(cluster: Cluster, scenario: Scenario) -> dict[str, Any]:
     is_measured = "elections" in scenario.metrics
     # The timeline of a traced run and the measures name leaders too. Campaigns are spared the cost.
     is_described = cluster.recorder is not None or scenario.takes_measures
-    if (is_measured or is_described) and not is_bundled(scenario):
+    has_outages = "operations" in scenario.metrics  # an election is one of their causes
+    if (is_measured or is_described or has_outages) and not is_bundled(scenario):
         monitors[ROLE_MONITOR] = RoleMonitor(cluster, optional=not is_measured)
     if cluster.recorder is not None and not is_bundled(scenario):
         monitors[STANDING_MONITOR] = StandingMonitor(cluster)
+    if is_described:
+        monitors[COMMIT_MONITOR] = CommitMonitor(cluster)
     if "gossip" in scenario.metrics:
         monitors[RUMOR_TRAFFIC] = RumorTraffic(cluster)
     if BANDWIDTH in scenario.metrics:

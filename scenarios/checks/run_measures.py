@@ -11,8 +11,10 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.protocols.contract import kind_of
+from splitbrain.protocols.detectors.heartbeat import Expire
 from splitbrain.scenarios.checks.checker_inputs import detector_names, is_bundled
 from splitbrain.scenarios.checks.contracts import METRIC_CONTRACTS, is_measurable
+from splitbrain.scenarios.checks.failovers import failover_times_us
 from splitbrain.scenarios.checks.leadership import ROLE_MONITOR
 from splitbrain.scenarios.checks.metrics import METRICS, detector_records
 from splitbrain.scenarios.runs.measures import DETECTORS, MEASURED_FAMILIES, measures_from
@@ -31,6 +33,7 @@ def measures_of(run: RunResult) -> dict[str, float]:
     metrics: dict[str, Any] = {"network": {"sent": run.cluster.network.sent}}
     for family in MEASURED_FAMILIES:
         metrics[family] = run.metrics.get(family) or _compute(run, family, emitted)
+    metrics["failovers"] = {"lengths_us": failover_times_us(run)}
     measures = measures_from(metrics)
     if measures.get("unavailable_s") == 0 and _lacks_typical_latency(run):
         del measures["unavailable_s"]
@@ -52,6 +55,24 @@ def _lacks_typical_latency(run: RunResult) -> bool:
         return False
     fault_us = first_fault_us(run.fault_records)
     return fault_us is not None and fault_us < first_success_us
+
+
+def detection_overrun_us(run: RunResult) -> int:
+    """Return how long after the run's end the last timeout for a crashed node expires, or 0.
+
+    Until then its monitor has missed the crash, through no fault of the detector.
+    """
+    nodes = run.cluster.nodes
+    down = {name for name, node in nodes.items() if not node.up}
+    if not down or run.probe is not None:
+        return 0
+    deadlines_us = (
+        timer.due
+        for node in nodes.values()
+        for timer in node.timers_by_deadline()
+        if isinstance(timer.value, Expire) and timer.value.peer in down
+    )
+    return max(0, max(deadlines_us, default=0) - run.end_us)
 
 
 def _compute(run: RunResult, family: str, emitted: set[str]) -> Mapping[str, Any]:

@@ -69,6 +69,13 @@ def _election_time_us(elections: _Family) -> float | None:
     return sum(waits_us) / len(waits_us) if waits_us else None
 
 
+def _failover_time_us(failovers: _Family) -> float | None:
+    lengths_us = failovers["lengths_us"]
+    if not lengths_us or None in lengths_us:  # a failover that never ends must not look fast
+        return None
+    return float(sum(lengths_us) / len(lengths_us))
+
+
 def _committed_share(found: _Family) -> float:
     return float(found["committed"] / found["transactions"])
 
@@ -88,7 +95,7 @@ def _spread_time_us(rumors: _Family) -> float | None:
 
 
 def _succeeded_share(operations: _Family) -> float | None:
-    total = _request_count(operations)
+    total = _request_count(operations) - operations.get("in_flight", 0)
     return operations.get("ok", 0) / total if total else None
 
 
@@ -105,6 +112,7 @@ _TABLE = (
         "elections.leaderless.total_us",
         "Total time in which no node considers itself leader, including the first election. A "
         "leader that is cut off still counts as one.",
+        is_main=False,
     ),
     Measure(
         "election_time_s",
@@ -138,6 +146,16 @@ _TABLE = (
         "elections.elected",
         "How often a node became leader.",
         is_main=False,
+    ),
+    Measure(
+        "failover_time_s",
+        "failover time",
+        "s",
+        "failovers",
+        "Mean time from the loss of a working leader, by any fault, to the first commit of its "
+        "successor. It needs the fields `role` and `commit_index`, and a simulated run. It has no "
+        "value if no leader was lost, or if one has no successor by the end.",
+        _failover_time_us,
     ),
     Measure(
         "committed_share",
@@ -248,9 +266,8 @@ _TABLE = (
         "time unavailable",
         "s",
         "operations.unavailable.total_us",
-        "Total length of the periods in which requests waited or failed, and none succeeded, "
-        "including the wait at start-up. A period counts if it exceeds `unavailable_after`, by "
-        "default ten typical latencies. It has no value instead of 0 if a fault may have delayed "
+        "Total length of the [outages](#what-counts-as-an-outage), in which requests waited or "
+        "failed, and none succeeded. It has no value instead of 0 if a fault may have delayed "
         "every request that succeeded.",
     ),
     Measure(
@@ -258,7 +275,8 @@ _TABLE = (
         "requests that succeeded",
         "share",
         "operations",
-        "Successful requests among all that were made.",
+        "Successful requests among all that were made, except those that are merely in flight at "
+        "the end of the run.",
         _succeeded_share,
     ),
     Measure(

@@ -1,7 +1,7 @@
 """Checkers for runs and histories. Each returns ok, violated or unknown (see `result`).
 
 * Client histories: `linearizable`, `consistency`, `transactions` (all listed in
-  `consistency_models`), `availability`, `stale_reads`, `liveness`.
+  `consistency_models`), `availability`, `outages`, `stale_reads`, `liveness`.
 * Node states, after every step (`step_watchers`): user-defined `invariants`, `replicated_log`.
 * Emitted observations: `agreement`, `broadcast`, `clocks`, `commit`, `elections`, `gossip`,
   `mutual_exclusion`, `snapshots`, `all_reduce`, `training`.

@@ -1,8 +1,11 @@
-"""Client-side availability metrics: outcomes, latencies and outages.
+"""Client-side availability metrics: outcomes, latencies and the gaps between successes.
 
 A *gap* is a period in which clients had operations pending and none succeeded. It starts at the
 last success (or at the next invocation, if nothing was pending then) and ends at the next success
-or when the last operation ends. A gap counts as *unavailability* if it is longer than
+or when the last operation ends. :mod:`splitbrain.sim.check.outages` decides which gaps of a run are
+outages, from their causes.
+
+`find_outages` knows no causes, and goes by length alone. Its default threshold is
 :data:`OUTAGE_LATENCY_FACTOR` times the typical latency: the median of the slowest operation type,
 before the first fault if there are enough samples, and without the operations that waited out a
 long gap. If every successful operation waited for the end of a fault, a gap counts if most of it
@@ -88,8 +91,9 @@ class Gap(NamedTuple):
 class Unavailability:
     """The outages of a run, as seen by its clients.
 
-    An outage is a period longer than ``threshold_us`` in which operations were pending but none
-    succeeded. ``asked_us`` is the time from the first invocation to the end of the last operation.
+    Each of the ``windows`` is a period in which operations were pending but none succeeded. One
+    that no fault or election explains is longer than ``threshold_us``. ``asked_us`` is the time
+    from the first invocation to the end of the last operation.
     ``idle_us`` has, for each window, the time after failures in which no operation was pending.
     """
 
@@ -120,13 +124,20 @@ class _Record(Protocol):
     outcome: Outcome | None
 
 
-class _FaultRecord(Protocol):
+class FaultTimes(Protocol):
+    """The part of a fault's record that bears on outages."""
+
     @property
-    def began_us(self) -> int: ...
+    def began_us(self) -> int:
+        """When the fault began."""
+
     @property
-    def acted(self) -> bool: ...
+    def acted(self) -> bool:
+        """Whether it affected anything."""
+
     @property
-    def ended_us(self) -> int | None: ...
+    def ended_us(self) -> int | None:
+        """When it was lifted, or None if nothing ends it."""
 
 
 R = TypeVar("R", bound=_Record)
@@ -244,12 +255,12 @@ def latency_percentiles(operations: Iterable[ClientOperation]) -> dict[str, floa
 # -- gaps ---------------------------------------------------------------------------------------
 
 
-def first_fault_us(faults: Iterable[_FaultRecord]) -> int | None:
+def first_fault_us(faults: Iterable[FaultTimes]) -> int | None:
     """Return when the first fault that had an effect began, or None if none did."""
     return min((fault.began_us for fault in faults if fault.acted), default=None)
 
 
-def fault_ends_us(faults: Iterable[_FaultRecord]) -> list[int]:
+def fault_ends_us(faults: Iterable[FaultTimes]) -> list[int]:
     """Return when the faults that had an effect were lifted, in time order."""
     return sorted(fault.ended_us for fault in faults if fault.acted and fault.ended_us is not None)
 
@@ -282,11 +293,11 @@ def find_outages(
         threshold_us,
         longest_gap_us=max((gap.length_us for gap in gaps), default=0),
         asked_us=last_end_us - first_call_us,
-        idle_us=_idle_times_us(operations, end_us, windows),
+        idle_us=idle_times_us(operations, end_us, windows),
     )
 
 
-def _idle_times_us(
+def idle_times_us(
     operations: Sequence[ClientOperation], end_us: int, windows: Sequence[Gap]
 ) -> tuple[int, ...]:
     """Return for how long no operation was pending in each window.

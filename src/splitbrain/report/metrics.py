@@ -223,17 +223,15 @@ def _reasons(kinds: Mapping[str, Mapping[str, Any]]) -> Iterator[str]:
 def _unavailable(outages: Mapping[str, Any], ok: int) -> Iterator[str]:
     windows = outages["windows"]
     gap = duration(outages["longest_gap_us"])
-    limit = duration(outages["threshold_us"])
     if not ok:
         yield "  no operation succeeded"
     elif not windows and outages["threshold_us"]:
-        rule = f"more than {limit} would count as unavailable"
-        yield f"  longest gap between successes: {gap}; {rule}"
+        yield f"  no outage; longest gap between successes: {gap}"
         if 2 * outages["longest_gap_us"] > outages["threshold_us"]:
-            yield "  the scenario key unavailable_after sets this threshold"
+            yield "  with the scenario key unavailable_after, every gap above that length counts"
     elif windows:
         total = f"{duration(outages['total_us'])} ({outages['share']:.2%} of the time under load)"
-        yield f"  unavailable for {total}: no operation succeeded for more than {limit}"
+        yield f"  unavailable for {total}: operations waited or failed, and none succeeded"
         if idle_us := outages.get("idle_us"):
             yield f"  no request was pending for {duration(idle_us)} of that time"
         rows = [

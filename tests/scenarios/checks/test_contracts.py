@@ -272,7 +272,9 @@ def test_outage_threshold_is_configurable_and_outages_survive_truncation() -> No
     keys: dict[str, Any] = {"protocol": "single-copy", "nodes": 1, "link": "40ms"}
     keys |= {"traffic": {"clients": 1}, "metrics": ["operations"], "duration": "3s"}
     keys["faults"] = [{"at": "1s", "for": "400ms", "pause": "n1"}]
-    assert not play(Actor, [], **keys).metrics["operations"]["unavailable"]["windows"]
+    assert len(play(Actor, [], **keys).metrics["operations"]["unavailable"]["windows"]) == 1
+    patient = play(Actor, [], unavailable_after="1s", **keys).metrics
+    assert not patient["operations"]["unavailable"]["windows"]
     metrics = play(Actor, [], unavailable_after="300ms", **keys).metrics
     assert metrics["operations"]["unavailable"]["total_us"] >= 400_000
     assert "unavailable for" in "".join(metric_lines(metrics, 2))

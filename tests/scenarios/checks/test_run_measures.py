@@ -85,7 +85,7 @@ REQUESTS = {
     "checks": [],
     "workload": [
         *(invoke(200 * ms, "n1", "Work", ms=ms) for ms in range(1, 101)),
-        invoke(21_000, "n1", "Work", ms=1, succeeds=False),
+        *(invoke(at_ms, "n1", "Work", ms=1, succeeds=False) for at_ms in (21_000, 21_200, 21_400)),
         invoke(22_000, "n1", "Work", ms=101),
     ],
 }
@@ -95,8 +95,8 @@ REQUEST_MEASURES = {
     "p90_latency_s": 0.091,
     "p99_latency_s": 0.1,
     "max_latency_s": 0.101,
-    "unavailable_s": 1.101,  # from the request that fails to the next success
-    "succeeded_share": 101 / 102,
+    "unavailable_s": 1.101,  # from the first request that fails to the next success
+    "succeeded_share": 101 / 104,
     "requests_succeeded": 101,
 }
 DETECTORS = {
@@ -170,7 +170,7 @@ def test_a_run_and_a_sweep_have_the_values_worked_out_by_hand(case):
 
 def test_every_measure_has_a_case():
     tested = {name.removeprefix("fixed_") for _, expected in CASES.values() for name in expected}
-    assert tested >= MEASURES.keys()
+    assert tested >= MEASURES.keys() - {"failover_time_s"}  # that is in test_failovers.py
 
 
 def test_a_detector_that_never_detects_has_no_detection_time():

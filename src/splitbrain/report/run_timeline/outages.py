@@ -1,9 +1,9 @@
 """The periods in which no request succeeded: at all, of one type, or at one client.
 
-Suppose that 100 ms without a success count as an outage; the metric ``operations`` derives that
-threshold from the run's latencies. The client c2 sends a request at 0.2 s, which fails at 0.4 s,
-while c1 is served every 40 ms. At 0.6 s both send a request, the server n1 crashes 10 ms later, and
-the answers come at 0.9 s. The timeline says::
+Suppose that the threshold of the metric ``operations``, which follows from the run's latencies, is
+100 ms. The client c2 sends a request at 0.2 s, which fails at 0.4 s, while c1 is served every
+40 ms. At 0.6 s both send a request, the server n1 crashes 10 ms later, and the answers come at
+0.9 s. The timeline says::
 
     0.200s   no request at c2 succeeds for 200ms
     0.610s ! n1 crashes
@@ -25,7 +25,7 @@ from __future__ import annotations
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from itertools import accumulate
+from itertools import accumulate, chain
 from typing import TYPE_CHECKING, NamedTuple
 
 from splitbrain.report.number_format import duration
@@ -37,6 +37,7 @@ from splitbrain.report.run_timeline.facts import (
     group_by,
     nodes_of,
 )
+from splitbrain.report.run_timeline.leaders import tenures_by_group
 from splitbrain.report.run_timeline.operations import (
     MAX_DETAILED_OPERATIONS,
     format_call,
@@ -47,11 +48,10 @@ from splitbrain.sim.check.availability import (
     Gap,
     Unavailability,
     discount_client_pauses,
-    fault_ends_us,
     find_outages,
-    first_fault_us,
     to_client_operations,
 )
+from splitbrain.sim.check.outages import outages_of
 
 if TYPE_CHECKING:
     from splitbrain.report.run_timeline.record import RunRecord
@@ -92,11 +92,9 @@ def _requests(record: RunRecord) -> tuple[list[object], list[ClientOperation]]:
 
 
 def _outages(record: RunRecord, operations: Sequence[ClientOperation]) -> Unavailability:
+    tenures = chain.from_iterable(tenures_by_group(record))
     threshold_us = record.unavailable_after_us
-    fault_us, ends_us = first_fault_us(record.faults), fault_ends_us(record.faults)
-    return find_outages(
-        operations, record.end_us, threshold_us, first_fault_us=fault_us, fault_ends_us=ends_us
-    )
+    return outages_of(operations, record.end_us, threshold_us, record.faults, tenures)
 
 
 def outage_facts(
@@ -128,6 +126,7 @@ class _Outages:
     def __init__(
         self, record: RunRecord, operations: Sequence[ClientOperation], fault_times: Sequence[int]
     ) -> None:
+        self._record = record
         self._operations = operations
         self._fault_times = fault_times
         self._end_us = record.end_us
@@ -244,7 +243,11 @@ class _Outages:
 
     def _total_gaps(self, success_times: Sequence[int]) -> list[Gap]:
         """Return the windows in which an unclaimed outage begins, without the wait for start-up."""
-        unclaimed_starts = [gap.from_us for gap in self._gaps(self._operations)]
+        windows = self._whole.windows
+        if self._claimed:
+            unclaimed = [one for one in self._operations if one not in self._claimed]
+            windows = _outages(self._record, unclaimed).windows
+        unclaimed_starts = [gap.from_us for gap in windows if gap.from_us < self._load_end_us]
         gaps = [
             gap
             for gap in self._whole.windows

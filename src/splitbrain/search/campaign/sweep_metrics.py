@@ -47,6 +47,9 @@ _OPERATION_METRICS = tuple(
     for name in ("ok", "fail", "latency_us.p50", "latency_us.p99", "unavailable.total_us")
 )
 _MAX_FALLBACK_METRICS = 4
+_LEADERLESS = "time_without_leader_s"
+_FAILOVER = "failover_time_s"
+_LEADER_CHANGE_COSTS = ("unavailable_s", _FAILOVER)
 
 
 # -- before the runs ----------------------------------------------------------------------------
@@ -162,10 +165,34 @@ def choose_shown(rows: Iterable[Row], wanted: Sequence[str] = ()) -> list[str]:
     rows = list(rows)
     if wanted:
         return choose_metrics(rows, wanted)
+    keys = {str(key): key.measure for key in _informative_measures(rows)}
+    main = [key for key, measure in keys.items() if measure.is_main]
+    if _LEADERLESS in keys:
+        # What a change of leaders costs comes first. If no run shows that, then what it takes.
+        first = [key for key in _LEADER_CHANGE_COSTS if key in keys]
+        first = first or [key for key in keys if key == "election_time_s"]
+        main = list(dict.fromkeys((*first, *main)))
+    return [*_own_metrics(rows), *main]
+
+
+def choose_fixed_panels(rows: Sequence[Row], wanted: Sequence[str] = ()) -> list[str]:
+    """Select keys like `choose_shown`, for a figure whose panels a program may rely on.
+
+    Those include the time without a leader, and the failover time only if it is named.
+    """
+    if wanted:
+        is_named = any(name.startswith("failover") for name in wanted)
+        return [key for key in choose_metrics(rows, wanted) if key != _FAILOVER or is_named]
+    keys = _informative_measures(rows)
+    main = [str(key) for key in keys if key.measure.is_main or str(key) == _LEADERLESS]
+    return [*_own_metrics(rows), *(key for key in main if key != _FAILOVER)]
+
+
+def _own_metrics(rows: Sequence[Row]) -> list[str]:
+    """Return the main metrics of the listed families that have no measures."""
     paths = _available_metrics(rows)
     others = [path for path in paths if path.partition(".")[0] not in MEASURED_FAMILIES]
-    main = [str(key) for key in _informative_measures(rows) if key.measure.is_main]
-    return [*_default_metrics(others), *main]
+    return _default_metrics(others)
 
 
 def _informative_measures(rows: Sequence[Row]) -> list[MeasureKey]:

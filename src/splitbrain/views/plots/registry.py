@@ -225,6 +225,7 @@ def multi_run_figure(runs: ManyRuns, kind: str, metrics: Sequence[str] = ()) -> 
     """Draw a campaign or sweep on the current canvas. The arguments are those of `plot_many`."""
     from splitbrain.search.campaign.sweep_metrics import (
         available_measures,
+        choose_fixed_panels,
         choose_metrics,
         choose_shown,
     )
@@ -239,8 +240,12 @@ def multi_run_figure(runs: ManyRuns, kind: str, metrics: Sequence[str] = ()) -> 
     if kind == "goodput":
         return goodput_figure(runs)
     wanted = metrics or runs.metrics
-    choose = choose_shown if runs.what == "sweep" else choose_metrics
-    chosen = choose(runs.rows, wanted)
+    if runs.what != "sweep":
+        chosen = choose_metrics(runs.rows, wanted)
+    elif current_canvas().is_returned:
+        chosen = choose_fixed_panels(runs.rows, wanted)
+    else:
+        chosen = choose_shown(runs.rows, wanted)
     if not chosen:
         raise PlotError(
             f"nothing to plot: the {runs.what} has no metrics. Add some to the scenario, such as "

@@ -1,0 +1,172 @@
+"""Random runs of Raft and two-phase commit, and the periods in which they could not serve.
+
+The periods follow from the trace alone: its crashes, pauses, partitions, elections and commits.
+They do not depend on any request, nor on a threshold.
+"""
+
+import random
+from itertools import pairwise
+from typing import NamedTuple
+
+MS = 1000
+NOTICE_US = 50 * MS
+"""A client can notice a period only if it sends a request at least this long before its end."""
+
+# Each link with the latency (in ms) for which its clients' timeouts must allow.
+LINKS = [
+    ("1ms", 1),
+    ("1ms..5ms", 5),
+    ("10ms", 10),
+    ("25ms", 25),
+    ("5ms..20ms", 20),
+    ({"lognormal": {"median": "3ms", "sigma": 1.3}}, 12),
+    ({"pareto": {"scale": "1ms", "alpha": 1.2}}, 12),
+]
+
+
+class Period(NamedTuple):
+    from_us: int
+    to_us: int
+
+    def overlaps(self, other):
+        return self.from_us < other.to_us and other.from_us < self.to_us
+
+
+def raft_scenario(rng):
+    at = rng.randrange(1000, 1600)
+    first = {"at": f"{at}ms", "for": rng.choice(["700ms", "1s", "1500ms"])}
+    crash = {"at": f"{at}ms", "crash": "leader"}
+    faults = rng.choice(
+        [
+            [],
+            [],
+            [crash],
+            [{**crash, "crash": "n2"}],
+            [{**first, "crash": ["n1", "n2", "n3"]}],
+            [{**first, "partition": {"minority": "leader"}}],
+            [{**first, "partition": {"isolate": "leader"}}, {**crash, "at": "3300ms"}],
+            [{**first, "for": rng.choice(["120ms", "600ms"]), "pause": "leader"}],
+        ]
+    )
+    latency, slow_ms = rng.choice(LINKS)
+    timeout_ms = rng.choice([max(100, 8 * slow_ms), 500])
+    return {
+        "protocol": "raft",
+        "nodes": 5,
+        "duration": "5s",
+        "link": {"latency": latency},
+        "parameters": {"observe_commits": True, "check_quorum": rng.random() < 0.7},
+        "traffic": {
+            "clients": rng.choice([1, 3, 3, 5]),
+            "think": rng.choice(["20ms", "100ms", "100ms", "300ms"]),
+            "client": {"timeout": f"{timeout_ms}ms"},
+        },
+        "faults": faults,
+    }
+
+
+def commit_scenario(rng):
+    when = {"at": f"{rng.randrange(1000, 1600)}ms", "for": rng.choice(["400ms", "1s", "2s"])}
+    effects = [{"crash": "n1"}, {"crash": "n3"}, {"partition": [["n2"]]}, {"pause": "n2"}]
+    effect = rng.choice([*effects, None])
+    every_ms = rng.choice([200, 300])
+    transactions = {
+        "at": "0s",
+        "every": f"{every_ms}ms",
+        "times": 4600 // every_ms,
+        "node": "n1",
+        "invoke": "Transact",
+        "with": {"add": {"n2/x": 1, "n3/x": 1, "n4/x": 1}},
+    }
+    return {
+        "protocol": "2pc",
+        "nodes": 4,
+        "duration": "5s",
+        "link": {"latency": rng.choice(LINKS)[0]},
+        "workload": [transactions],
+        "faults": [{**when, **effect}] if effect else [],
+    }
+
+
+def scenario_for(seed):
+    rng = random.Random(f"outages/{seed}")
+    generate = commit_scenario if seed % 3 == 0 else raft_scenario
+    return {**generate(rng), "checks": [], "metrics": ["operations"]}
+
+
+class Cluster:
+    """Who is running, who is connected and who leads, as of some time of a run."""
+
+    def __init__(self, run):
+        self.nodes = list(run.scenario.nodes)
+        self.is_raft = run.scenario.raw["protocol"] == "raft"
+        self.partitions = [fault for fault in run.fault_records if fault.usage.groups]
+        self.stopped = set()
+        self.leader = None
+        self.has_committed = False
+
+    def apply(self, node, kind):
+        if kind in ("crash", "pause"):
+            self.stopped.add(node)
+        elif kind in ("recover", "resume"):
+            self.stopped.discard(node)
+        elif kind == "BecameLeader":
+            self.leader, self.has_committed = node, False
+        if node == self.leader and kind in ("crash", "SteppedDown"):
+            self.leader = None
+        elif node == self.leader and kind == "Committed":
+            self.has_committed = True
+
+    def reached_by(self, node, at_us):
+        reached = set() if node in self.stopped else set(self.nodes) - self.stopped
+        for fault in self.partitions:
+            if fault.began_us <= at_us < fault.ended_us:
+                reached &= next(set(side) for side in fault.usage.groups if node in side)
+        return reached
+
+    def can_serve(self, at_us):
+        if not self.is_raft:
+            return len(self.reached_by("n1", at_us)) == len(self.nodes)
+        has_leader = self.leader is not None and self.has_committed
+        return has_leader and 2 * len(self.reached_by(self.leader, at_us)) > len(self.nodes)
+
+
+def periods_without_service(run):
+    """Return the periods in which no request could commit, including Raft's start-up."""
+    events = {}
+    for at_us, node, kind in run.cluster.lifecycle:
+        events.setdefault(at_us, []).append((node, kind))
+    for at_us, node, seen, _ in run.observations:
+        events.setdefault(at_us, []).append((node, type(seen).__name__))
+    cluster = Cluster(run)
+    edges = {at_us for one in cluster.partitions for at_us in (one.began_us, one.ended_us)}
+    periods = []
+    for at_us, next_us in pairwise(sorted({0, *events, *edges, run.end_us})):
+        for node, kind in events.get(at_us, ()):
+            cluster.apply(node, kind)
+        if cluster.can_serve(at_us):
+            continue
+        from_us = periods.pop().from_us if periods and periods[-1].to_us == at_us else at_us
+        periods.append(Period(from_us, next_us))
+    return periods
+
+
+class Score(NamedTuple):
+    """A run's periods that a client could notice, those without an outage, and the converse."""
+
+    real: list
+    missed: list
+    invented: list
+
+
+def score(periods, outages, sent_us):
+    """Compare the reported ``outages`` with the ``periods``. Start-up is neither due nor true."""
+    periods = [period for period in periods if period.from_us > 0]
+    real = [
+        period
+        for period in periods
+        if any(period.from_us <= at_us <= period.to_us - NOTICE_US for at_us in sent_us)
+    ]
+    missed = [period for period in real if not any(map(period.overlaps, outages))]
+    invented = [outage for outage in outages if not any(map(outage.overlaps, periods))]
+    return Score(real, missed, invented)

@@ -1,0 +1,135 @@
+"""Which gaps are outages: each cause and each exemption, on both sides. Times are in µs."""
+
+from typing import NamedTuple
+
+import pytest
+
+from splitbrain.sim.check.availability import ClientOperation
+from splitbrain.sim.check.elections import Leadership
+from splitbrain.sim.check.outages import count_in_flight, outages_of
+
+END = 10_000
+
+
+class Fault(NamedTuple):
+    began_us: int
+    ended_us: int | None = None
+    acted: bool = True
+
+
+def request(sent, done, kind="ok", client="c1"):
+    return ClientOperation(client, "put", sent, done, kind)
+
+
+def steady(first, last, takes=10, client="c1"):
+    """A request every 100 µs. With the default latency, the threshold is 100 µs."""
+    return [request(at, at + takes, client=client) for at in range(first, last, 100)]
+
+
+BEFORE, AFTER = steady(0, 2000), steady(3000, 4000)
+
+
+def outages(*requests, faults=(), elected=(), threshold=None, around=(*BEFORE, *AFTER)):
+    tenures = [Leadership(1, "n1", at, END) for at in elected]
+    found = outages_of([*around, *requests], END, threshold, faults, tenures)
+    return [(gap.from_us, gap.to_us) for gap in found.windows]
+
+
+def test_election_through_which_a_request_waits_is_an_outage_below_the_threshold():
+    assert outages(request(2000, 2012), elected=[2005]) == [(2000, 2012)]
+    assert outages(request(2000, 2012), elected=[2013]) == []
+
+
+def test_election_that_delays_no_request_is_no_outage():
+    assert outages(request(2000, 2010), elected=[2005]) == []
+
+
+@pytest.mark.parametrize("fault", [Fault(1950), Fault(2005), Fault(1500, 2005)])
+def test_fault_since_the_last_success_explains_a_delay(fault):
+    assert outages(request(2000, 2016), faults=[fault]) == [(2000, 2016)]
+    assert outages(request(2000, 2015), faults=[fault]) == []
+
+
+@pytest.mark.parametrize("fault", [Fault(1500), Fault(2005, acted=False), Fault(2100)])
+def test_other_faults_explain_no_delay(fault):
+    assert outages(request(2000, 2050), faults=[fault]) == []
+
+
+def test_failure_counts_only_after_its_cause():
+    requests = request(2000, 2001, "fail"), request(2050, 2060)
+    assert outages(*requests, faults=[Fault(1950)]) == [(2000, 2060)]
+    assert outages(*requests, faults=[Fault(2055)]) == []
+
+
+def test_fault_that_slows_every_request_is_no_outage():
+    around = [*BEFORE, *steady(2000, 4000, takes=40)]
+    assert outages(faults=[Fault(1950)], around=around) == []
+
+
+def test_client_that_backs_off_opens_no_second_outage():
+    backing_off = [request(2010, 2950, client="c2"), request(2020, 2960, client="c3")]
+    served = request(2000, 2500), request(2700, 2710), request(2900, 2910)
+    assert outages(*served, *backing_off, faults=[Fault(1950, 2450)]) == [(2000, 2500)]
+
+
+def test_fault_explains_only_one_outage():
+    requests = request(2000, 2500), request(2500, 2550)
+    assert outages(*requests, faults=[Fault(2005, 2450)]) == [(2000, 2500)]
+
+
+def test_request_that_waits_while_another_client_is_served_at_once_is_no_outage():
+    requests = request(2000, 2900, client="c2"), request(2300, 2310)
+    assert outages(*requests, faults=[Fault(1950)]) == []
+    assert outages(*requests, faults=[Fault(1950, 2250)]) == [(2000, 2310)]
+
+
+def test_several_clients_show_an_outage_unless_they_were_failing_before():
+    stuck = [request(2000, 2900, "fail", client) for client in ("c2", "c3")]
+    earlier = [request(1500, 1600, "fail", client) for client in ("c2", "c3")]
+    assert outages(*stuck, request(2300, 2310)) == [(2000, 2310)]
+    assert outages(*earlier, *stuck, request(2300, 2310)) == []
+
+
+def test_stall_without_a_cause_must_exceed_the_threshold():
+    assert outages(request(2000, 2101)) == [(2000, 2101)]
+    assert outages(request(2000, 2100)) == []
+
+
+def test_single_slow_request_must_stand_out_from_a_heavy_tail():
+    around = [*BEFORE, *steady(4000, 4500, takes=60)]
+    assert outages(request(2000, 2500), around=around) == []
+    assert outages(request(2000, 2700), around=around) == [(2000, 2700)]
+    two = request(2000, 2500), request(2100, 2510, client="c2")
+    assert outages(*two, around=around) == [(2000, 2500)]
+
+
+def test_quick_failures_without_a_cause_count_from_the_third():
+    failures = [request(at, at + 1, "fail") for at in (2000, 2200, 2400)]
+    assert outages(*failures) == [(2000, 3010)]
+    assert outages(*failures[:2]) == []
+
+
+def test_start_up_is_an_outage_only_with_a_fault_or_a_given_threshold():
+    first = request(0, 2900)
+    assert outages(first, elected=[2800], around=AFTER) == []
+    assert outages(first, faults=[Fault(0, 2800)], around=AFTER) == [(0, 2900)]
+    assert outages(first, threshold=500, around=AFTER) == [(0, 2900)]
+
+
+def test_start_up_that_never_ends_is_an_outage():
+    assert outages(request(50, None, "open"), around=()) == [(50, END)]
+
+
+def test_given_threshold_overrides_the_causes():
+    assert outages(request(2000, 2400), elected=[2300], threshold=500) == []
+
+
+@pytest.mark.parametrize(
+    ("sent", "faults", "in_flight"),
+    [(END - 50, [], 1), (END - 50, [Fault(END - 60)], 0), (500, [], 0)],
+    ids=["just sent", "in an outage", "stuck while others succeed"],
+)
+def test_open_request_is_in_flight_unless_it_waits_in_an_outage(sent, faults, in_flight):
+    operations = [*steady(0, END - 100), request(sent, None, "open", "c2")]
+    found = outages_of(operations, END, None, faults, ())
+    assert count_in_flight(operations, END, found) == in_flight
