@@ -77,6 +77,33 @@ def test_numpy_values_can_be_varied():
     assert [one["nodes"] for one in sb.sweep(HEARTBEAT, {"nodes": nodes}, seeds=1)] == [3, 4]
 
 
+def test_numpy_scalars_of_a_row_can_be_passed_back():
+    numpy = pytest.importorskip("numpy")
+    seed, nodes, loss = numpy.int64(2), numpy.int64(4), numpy.float64(0.25)
+    expected = sb.run(HEARTBEAT, seed=2, nodes=4, loss=0.25).digest
+    assert sb.run(HEARTBEAT, seed=seed, nodes=nodes, loss=loss).digest == expected
+    again = sb.sweep(HEARTBEAT, {"nodes": [nodes]}, seeds=numpy.int64(1))
+    assert [row["settings"] for row in again.rows] == [{"nodes": 4}]
+
+
+@pytest.mark.parametrize(
+    ("keyword", "hint"),
+    [("y", "metrics="), ("ax", "sb.figure"), ("figsize", "size="), ("footers", "footer")],
+)
+def test_an_unknown_keyword_of_a_plot_is_named_with_the_valid_ones(result, keyword, hint):
+    with pytest.raises(sb.ArgumentError) as raised:
+        result.plot(**{keyword: 1})
+    named, valid, advice = str(raised.value).split("; ")
+    assert repr(keyword) in named and "dpi" in valid and hint in advice
+
+
+def test_an_error_about_a_result_does_not_contain_its_report(result):
+    for misuse in (lambda: result.plot(seed=1), lambda: sb.plot(sb.run(HEARTBEAT), "sweep")):
+        with pytest.raises(sb.ArgumentError) as raised:
+            misuse()
+        assert "\n" not in str(raised.value)
+
+
 def test_values_in_a_keyword_are_shown_as_the_dict_to_write():
     with pytest.raises(sb.ArgumentError, match=r"\{'link.loss': \[0, 0.1\]\}"):
         sb.sweep(HEARTBEAT, link__loss=[0, 0.1])

@@ -17,6 +17,7 @@ import pytest
 from click.testing import CliRunner, Result
 
 from splitbrain.cli import main
+from splitbrain.search.campaign import sweep as sweep_module
 from tests.cli.conftest import Splitbrain
 from tests.search.campaign.conftest import scenario
 
@@ -252,3 +253,24 @@ def test_a_run_that_did_not_pass_comes_with_a_command_that_repeats_it(
     command = shlex.split(done.stderr.partition("repeat it: splitbrain ")[2].splitlines()[0])
     assert command[2:6] == ["--seed", "2", "--set", "link.loss=0%"]
     assert splitbrain(*command, "--no-trace").exit_code == code
+
+
+def test_a_large_sweep_gives_its_size_first_and_loads_each_point_once(tmp_path, monkeypatch):
+    path = tmp_path / "short.yaml"
+    path.write_text("protocol: heartbeat\nnodes: 2\nchecks: auto\n")
+    events = []
+    load_point = sweep_module._scenario
+
+    def load(sweep, job):
+        events.append(job.settings["link.latency"])
+        return load_point(sweep, job)
+
+    def interrupt(*arguments, **options):
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr(sweep_module, "_scenario", load)
+    monkeypatch.setattr("splitbrain.cli.sweep.note", events.append)
+    monkeypatch.setattr("splitbrain._api.sweeps.run_sweep", interrupt)
+    invoke(path, "--vary", "link.latency=1ms,2ms", "--num-seeds", 50)
+    assert events[:3] == ["100 runs: 2 combinations with 50 seeds each", "1ms", "2ms"]
+    assert "1ms" not in events[3:]

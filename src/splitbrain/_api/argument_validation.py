@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 import os
+import sys
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from operator import index
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from typing import Literal
+from typing import Literal, TypeVar, cast
 
 from splitbrain._api.errors import ArgumentError
 
+T = TypeVar("T")
 Seeds = int | Iterable[int]
 """A count N, meaning seeds 1 to N, or the seeds themselves."""
 Workers = int | Literal["auto"]
@@ -20,8 +22,17 @@ TimeLimit = float | str
 """A wall-clock time limit: seconds, or a duration such as ``"10m"``."""
 
 
+def without_numpy(value: T) -> T:
+    """Convert one of NumPy's scalars or arrays, as a data frame yields them, to Python's own."""
+    numpy = sys.modules.get("numpy")
+    if numpy is not None and isinstance(value, numpy.generic | numpy.ndarray):
+        return cast("T", value.tolist())
+    return value
+
+
 def seed_list(seeds: Seeds) -> Sequence[int]:
     """Return the seeds to run, without duplicates."""
+    seeds = without_numpy(seeds)
     if isinstance(seeds, int):
         return range(1, seeds + 1)
     try:
@@ -33,6 +44,7 @@ def seed_list(seeds: Seeds) -> Sequence[int]:
 
 def worker_count(workers: Workers) -> int:
     """Return the number of processes to use, at least 1."""
+    workers = without_numpy(workers)
     if workers == "auto":
         if hasattr(os, "sched_getaffinity"):
             return len(os.sched_getaffinity(0))
@@ -72,9 +84,14 @@ def reject_scenario_options(run: object, *options: object) -> None:
     """Raise ArgumentError if a seed or an override was given for a run that already finished."""
     if any(value not in (None, (), {}) for value in options):
         raise ArgumentError(
-            f"{run} is a finished run; a seed, an override or a seeded bug cannot be "
-            "applied to it, so omit those options or pass a scenario instead"
+            f"{describe_source(run)} is a finished run; a seed, an override or a seeded bug cannot "
+            "be applied to it, so omit those options or pass a scenario instead"
         )
+
+
+def describe_source(source: object) -> str:
+    """Name what a caller passed, for an error. The text of a result would be its whole report."""
+    return str(source) if isinstance(source, str | Path) else f"the given {type(source).__name__}"
 
 
 @contextmanager

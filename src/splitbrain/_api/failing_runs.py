@@ -12,7 +12,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from splitbrain._api.argument_validation import reject_scenario_options, stored_run
+from splitbrain._api.argument_validation import reject_scenario_options, stored_run, without_numpy
 from splitbrain._api.campaigns import CampaignResult, first_failing_seed
 from splitbrain._api.errors import ArgumentError, NoFailureError
 from splitbrain._api.loading import load_with
@@ -106,6 +106,7 @@ def select_run(
     The result is either a finished run, or the scenario, fault plan and seed needed to produce a
     run.
     """
+    seed = without_numpy(seed)
     if isinstance(source, RunResult):
         reject_scenario_options(source, seed, overrides)
         return source

@@ -12,6 +12,7 @@ from importlib.util import find_spec
 from pathlib import Path
 from typing import Any
 
+from splitbrain._api.argument_validation import without_numpy
 from splitbrain._api.errors import ArgumentError
 from splitbrain.scenarios.process import class_loading as classes
 from splitbrain.scenarios.reading.graphs import as_plain_data
@@ -25,11 +26,11 @@ _last_seen: dict[str, object] = {}
 def with_references(value: Any, depth: int = 0) -> Any:
     """Copy nested data, replacing every class and function by its ``module:name`` string.
 
-    A networkx graph becomes plain data too.
+    A networkx graph and NumPy's numbers become plain data too.
     """
     if depth > MAX_DEPTH:
         return value  # the scenario loader reports excessive nesting
-    value = as_plain_data(value)
+    value = without_numpy(as_plain_data(value))
     if isinstance(value, Mapping):
         return {key: with_references(item, depth + 1) for key, item in value.items()}
     if isinstance(value, list | tuple):

@@ -77,7 +77,8 @@ class BatchResult(CheckedResult):
         if many.what == "campaign":
             return campaign_html(self.summary)
         shown = choose_shown(self.rows, many.metrics)
-        return sweep_html(many.name, points(many, self.rows, shown), shown, many.seeds, many.faults)
+        found, notes = points(many, self.rows, shown), self.summary.get("notes", ())
+        return sweep_html(many.name, found, shown, many.seeds, many.faults, notes)
 
 
 Runs = BatchResult

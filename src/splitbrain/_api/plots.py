@@ -5,10 +5,16 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
+from inspect import signature
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from splitbrain._api.argument_validation import output_folder, reject_scenario_options, stored_run
+from splitbrain._api.argument_validation import (
+    describe_source,
+    output_folder,
+    reject_scenario_options,
+    stored_run,
+)
 from splitbrain._api.errors import ArgumentError
 from splitbrain._api.loading import dotted, load_with
 from splitbrain._api.multi_run_results import BatchResult
@@ -20,6 +26,7 @@ from splitbrain.scenarios.runs.missing_attributes import refuse_attribute
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.search.campaign.sweep_metrics import choose_metrics
 from splitbrain.search.crash_map import CrashMap
+from splitbrain.sim.validation import did_you_mean
 from splitbrain.tuning.recommendation import Tuning
 from splitbrain.views.plots.campaign_and_sweep_results import (
     is_multi_run_folder,
@@ -46,6 +53,13 @@ if TYPE_CHECKING:
     from matplotlib.figure import Figure, SubFigure
 
 _WIDTH = 750  # CSS pixels; the image itself is 1.5 times as wide
+# The keywords of pandas' and matplotlib's plots that ours have under another name.
+_KEYWORD_HINTS = {
+    "ax": "to draw into your own axes, use sb.figure(result, ax=…)",
+    "fig": "to draw into your own figure, use sb.figure(result, fig=…)",
+    "figsize": "write size=(WIDTH, HEIGHT)",
+    "y": "write metrics=[NAME]",
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -132,6 +146,7 @@ def plot(
 
             sb.plot(sb.run("raft-split-brain"), "spacetime", window="5.1s..5.2s", out="raft.svg")
     """
+    _reject_unknown_keywords(plot, what, changes)
     if out is not None:
         check_file(Path(out))
     with Canvas(size, dpi, title, footer).applied(), output_folder(None) as folder:
@@ -201,10 +216,28 @@ def figure(
 
             sb.figure("rumor-push-pull", size=(5, 3), footer=False).savefig("gossip.png")
     """
+    _reject_unknown_keywords(figure, what, changes)
     with Canvas(size, dpi, title, footer, ax, fig, is_returned=True).applied():
         choice = Choice.parse(window, pairs, only)
         job = plan_plot(what, kind, choice, metrics, seed, dotted(changes))
         return draw_in_user_style(job.figure)
+
+
+def _reject_unknown_keywords(
+    function: Callable[..., object], what: object, changes: Mapping[str, Any]
+) -> None:
+    """Raise ArgumentError for other keywords with a result. With a scenario they are overrides."""
+    if not (changes and isinstance(what, RunResult | BatchResult)):
+        return
+    parameters = signature(function).parameters.values()
+    valid = [one.name for one in parameters if one.kind is one.KEYWORD_ONLY and one.name != "seed"]
+    name = next(iter(changes))
+    hint = _KEYWORD_HINTS.get(name) or did_you_mean(name, valid)
+    hint = hint or "an override needs a scenario instead of a finished run"
+    raise ArgumentError(
+        f"{function.__name__}() got the unknown keyword {name!r}; expected one of: "
+        f"kind, {', '.join(valid)}; {hint}"
+    )
 
 
 class PlotJob(NamedTuple):
@@ -249,7 +282,9 @@ def plan_plot(
     elif isinstance(source, str | Path) and is_multi_run_folder(Path(source)):
         many, folder = read_multi_run_folder(Path(source)), Path(source)
     elif kind in MULTI_RUN_KINDS:
-        raise ArgumentError(f"{source} is one run; a {kind} plot needs a campaign or a sweep")
+        raise ArgumentError(
+            f"{describe_source(source)} is one run; a {kind} plot needs a campaign or a sweep"
+        )
     else:
         data, prefix = _run_data(source, seed, overrides)
         draw = run_figure if kind or is_returned else fitted_figure

@@ -8,6 +8,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any, Literal
 
+from splitbrain._api.argument_validation import without_numpy
 from splitbrain._api.errors import ArgumentError
 from splitbrain._api.extras import require_grpc
 from splitbrain._api.importable_names import require_importable
@@ -115,7 +116,7 @@ def execute(
     Pass ``has_runtimes`` if ``runtime: auto`` has already chosen. ``prepare`` receives a simulated
     cluster before it starts. Without ``confirms``, calling `confirm` is left to the caller.
     """
-    seed = scenario.seeds[0] if seed is None else seed
+    seed = scenario.seeds[0] if seed is None else without_numpy(seed)
     if on == "simulator":
         simulate = partial(
             _simulate,

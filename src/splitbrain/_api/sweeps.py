@@ -45,6 +45,7 @@ from splitbrain.search.campaign.sweep_metrics import (
     missing_metric_notes,
     stored_families,
 )
+from splitbrain.search.campaign.sweep_notes import sweep_notes
 from splitbrain.search.campaign.sweep_records import records
 from splitbrain.search.campaign.sweep_store import Store, write_chosen_metrics
 from splitbrain.search.campaign.sweep_table import points, to_json
@@ -66,7 +67,8 @@ class SweepResult(BatchResult):
     ``_s`` or ``_share``.
 
     ``summary["points"]`` has one entry per combination of settings, with its verdict counts, and
-    the mean and 95 % confidence interval of its ``measures`` and ``metrics``.
+    the mean and 95 % confidence interval of its ``measures`` and ``metrics``. ``summary["notes"]``,
+    if it is there, has remarks such as that a setting changed no measure.
     """
 
     _completion: Completion | None = field(default=None, kw_only=True, compare=False)
@@ -293,6 +295,8 @@ class SweepRunner:
         complete = len(rows) == len(plan)
         totals = Tally(rows).to_json(stopped_early=not complete)
         summary = {**to_json(plan, points(plan, rows, chosen), rows), **totals}
+        if notes := sweep_notes(plan, rows):
+            summary["notes"] = [*summary.get("notes", ()), *notes]
         if plan.completion is not None:
             summary |= plan.completion.to_json()
         return SweepResult(

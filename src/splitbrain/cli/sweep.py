@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from splitbrain._runtime import shell
+from splitbrain._runtime.text import pluralize
 from splitbrain.cli.common import (
     json_option,
     note,
@@ -31,6 +32,8 @@ from splitbrain.cli.seed_runner import seed_time_option
 if TYPE_CHECKING:
     from splitbrain._api.sweeps import SweepResult
     from splitbrain.search.campaign.sweep import Sweep
+
+_LARGE = 100  # this many runs or points take long enough to be announced
 
 
 @with_examples(
@@ -138,7 +141,8 @@ def command(
     settings = [parse_vary(text) for text in vary]
     if any(path == "seed" for path, _ in settings):
         ctx.fail("--vary seed: every combination runs with the same seeds; give them with --seeds")
-    planned = sweep_of(load_with(name, parse_overrides(changes)), settings, seeds)
+    scenario = load_with(name, parse_overrides(changes))
+    planned = sweep_of(scenario, settings, seeds, progress=None if quiet else _planning_progress)
     runner, interrupted = SweepRunner(planned, out), False
     try:
         runner.run(
@@ -252,12 +256,23 @@ def _advise(text: str) -> None:
     note(text)
 
 
-def _progress(done: int, total: int) -> None:
-    """Report how many of the sweep's runs have finished.
+def _planning_progress(sweep: Sweep, n_loaded: int) -> None:
+    """Announce the size of a large sweep, and report how many of its points are validated."""
+    n_points = len(sweep) // len(sweep.seeds)
+    if n_loaded == 0 and len(sweep) >= _LARGE:
+        seeds = pluralize(len(sweep.seeds), "seed")
+        note(f"{len(sweep):,} runs: {pluralize(n_points, 'combination')} with {seeds} each")
+    if n_points >= _LARGE:
+        _show_progress(n_loaded + 1, n_points, "combinations validated")
 
-    A terminal is updated continuously. Otherwise a line is printed after every 10 % of the runs.
-    """
+
+def _progress(done: int, total: int) -> None:
+    _show_progress(done, total, "runs")
+
+
+def _show_progress(done: int, total: int, what: str) -> None:
+    """Update a terminal continuously. Otherwise print a line after every 10 %."""
     if sys.stderr.isatty() or done * 10 // total > (done - 1) * 10 // total:
-        status(f"{done} of {total} runs")
+        status(f"{done} of {total} {what}")
     if done == total:
         end_status()

@@ -46,6 +46,7 @@ def sweep_html(
     metrics: Sequence[str],
     seeds: Sequence[int] = (),
     faults: Sequence[str] = (),
+    notes: Sequence[str] = (),
 ) -> str:
     """Render a parameter sweep as the table of ``splitbrain sweep``, in HTML."""
     if not found:
@@ -63,6 +64,6 @@ def sweep_html(
         (
             f"<p><b>{escape(name)}</b>{statistic}</p>",
             html.render_table(headings, rows),
-            *(f"<p>{escape(remark)}</p>" for remark in remarks if remark),
+            *(f"<p>{escape(remark)}</p>" for remark in (*remarks, *notes) if remark),
         )
     )

@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 
 from splitbrain.report.metric_labels import label_with_unit
 from splitbrain.search.campaign.sweep import Sweep, plan_sweep
-from splitbrain.search.campaign.sweep_metrics import choose_shown, families_of
+from splitbrain.search.campaign.sweep_metrics import choose_fixed_panels, choose_shown, families_of
 from splitbrain.search.campaign.sweep_records import records, to_csv
 from splitbrain.search.campaign.sweep_table import points
 from splitbrain.search.campaign.sweep_text import summary_lines, table
@@ -33,7 +33,7 @@ def row(job=0, settings=None, measures=MEASURES, **metrics):
 @pytest.mark.parametrize(
     ("wanted", "shown"),
     [
-        ([], ["time_without_leader_s", "median_latency_s", "messages"]),
+        ([], ["median_latency_s", "messages"]),
         (["elections"], ["time_without_leader_s", "leaders_elected"]),
         (["latency"], ["median_latency_s", "p99_latency_s"]),
         (["p99_latency_s", "messages"], ["p99_latency_s", "messages"]),
@@ -52,7 +52,24 @@ def test_a_plugins_family_wins_over_a_measure_of_its_name():
 
 
 def test_a_listed_family_without_measures_comes_first():
-    assert choose_shown([row(mine={"x": 1})])[:2] == ["mine.x", "time_without_leader_s"]
+    assert choose_shown([row(mine={"x": 1})])[:2] == ["mine.x", "median_latency_s"]
+
+
+def test_a_sweep_of_leaders_begins_with_what_their_change_costs():
+    leaders = {**MEASURES, "election_time_s": 0.2}
+    served = row(measures={**leaders, "unavailable_s": 0})
+    failed_over = row(measures={**leaders, "unavailable_s": 0.3, "failover_time_s": 0.2})
+    assert choose_shown([served]) == ["unavailable_s", "median_latency_s", "messages"]
+    assert choose_shown([served, failed_over])[:2] == ["unavailable_s", "failover_time_s"]
+    assert choose_shown([row(measures=leaders)])[0] == "election_time_s"
+
+
+def test_a_returned_figure_keeps_its_panels_and_has_the_failover_time_only_by_name():
+    rows = [row(measures={**MEASURES, "unavailable_s": 0.3, "failover_time_s": 0.2})]
+    panels = ["time_without_leader_s", "median_latency_s", "unavailable_s", "messages"]
+    assert choose_fixed_panels(rows) == panels
+    assert choose_fixed_panels(rows, ["time"]) == ["time_without_leader_s"]
+    assert choose_fixed_panels(rows, ["failover_time_s"]) == ["failover_time_s"]
 
 
 def test_the_name_of_an_only_rumor_is_optional():
@@ -149,3 +166,9 @@ def test_a_value_of_one_detector_is_not_claimed_for_all(keys, text):
     rows = [row(job, measures=dict.fromkeys(keys, 0)) for job in range(2)]
     found = points(Sweep("x", {}, (), (1, 2)), rows, keys)
     assert table(found, keys).endswith(f"the same in every run: {text}")
+
+
+def test_a_missing_number_is_an_empty_cell_without_quotes():
+    rows = [row(0, {"k": 'a"b'}, {"messages": 5}), row(1, {"k": None}, {})]
+    lines = to_csv(rows).decode("utf-8-sig").splitlines()
+    assert lines == ['"seed","verdict","k","messages"', '1,"ok","a""b",5', '1,"ok",,']

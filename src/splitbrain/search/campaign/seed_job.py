@@ -182,6 +182,7 @@ class SeedJob:
             )
 
     def _run(self, scenario: Scenario, seed: int, probe: Probe) -> Row:
+        from splitbrain.scenarios.checks.run_measures import detection_overrun_us
         from splitbrain.scenarios.runner import run_scenario
         from splitbrain.search.campaign.inspection_plans import plan_inspection
         from splitbrain.search.confirmation import confirm_failure
@@ -205,6 +206,8 @@ class SeedJob:
             row = result_fields(run)
             if self.takes_measures:
                 row["measures"] = run.measures
+                if overrun_us := detection_overrun_us(run):
+                    row["detection_overrun_us"] = overrun_us
         else:
             row = {**exception_fields(run.error), "faults": faults_of(run.usage, run.fault_records)}
         return row if plan is None else {**row, "inspection_plan": plan}

@@ -47,7 +47,7 @@ Progress = Callable[[int, int], None]
 
 MAX_SWEEP_RUNS = 100_000
 ROW_FIELDS = (
-    *("seed", "verdict", "why", "metrics", "drawn", "measures"),
+    *("seed", "verdict", "why", "metrics", "drawn", "measures", "detection_overrun_us"),
     *(
         "failures",
         "undecided",
@@ -166,25 +166,36 @@ def plan_sweep(name: str | Path, vary: Sequence[Vary], seeds: Iterable[int] = ()
     return sweep_of(load(name), vary, seeds)
 
 
-def sweep_of(scenario: Scenario, vary: Sequence[Vary], seeds: Iterable[int] = ()) -> Sweep:
-    """Plan and validate a sweep like `plan_sweep`, for an already loaded scenario."""
+def sweep_of(
+    scenario: Scenario,
+    vary: Sequence[Vary],
+    seeds: Iterable[int] = (),
+    *,
+    progress: Callable[[Sweep, int], None] | None = None,
+) -> Sweep:
+    """Plan and validate a sweep like `plan_sweep`, for an already loaded scenario.
+
+    ``progress`` receives the sweep and the number of its points that are loaded, beginning with 0.
+    """
     from splitbrain.scenarios.runtime_choice import with_chosen_runtimes
 
     scenario = with_chosen_runtimes(scenario)
     chosen = tuple(dict.fromkeys(seeds)) or scenario.seeds
     sweep = Sweep(scenario.name, scenario.written, tuple(vary), chosen, scenario.source)
     _check(sweep)
-    if scenario.completion is not None or any(path == "checks" for path, _ in vary):
-        sweep = _with_common_duration(sweep)
+    points: dict[str, Scenario] = {}
     descriptions = []
-    for job in sweep.jobs():
-        if job.seed == chosen[0]:
-            varied = _scenario(sweep, job)
-            # A pilot runs the user's code, so it is left to the workers.
-            drawn = (
-                (varied.for_seed(seed) for seed in chosen) if varied.nemesis != AUTO else [varied]
-            )
-            descriptions += list(dict.fromkeys(map(_describe_faults, drawn)))
+    for n_loaded, job in enumerate(map(sweep.job, range(0, len(sweep), len(chosen)))):
+        if progress is not None:
+            progress(sweep, n_loaded)
+        point = _scenario(sweep, job)
+        if scenario.completion is not None or any(path == "checks" for path, _ in vary):
+            points[format_settings(job.settings)] = point
+        # A pilot runs the user's code, so it is left to the workers.
+        drawn = (point.for_seed(seed) for seed in chosen) if point.nemesis != AUTO else [point]
+        descriptions += list(dict.fromkeys(map(_describe_faults, drawn)))
+    if points:
+        sweep = _with_common_duration(sweep, points)
     return replace(sweep, faults=_common_faults(descriptions), fault_nouns=_fault_nouns(scenario))
 
 
@@ -211,21 +222,23 @@ def _common_faults(descriptions: Sequence[tuple[str, ...]]) -> tuple[str, ...]:
     return (*listed, f"{others} (for example, {example})")
 
 
-def _with_common_duration(sweep: Sweep) -> Sweep:
+def _with_common_duration(sweep: Sweep, points: Mapping[str, Scenario]) -> Sweep:
     """Give all points of a short scenario the longest duration that any of them would get.
 
     Otherwise a total, such as the number of messages, would grow with the length of the run.
+    ``points`` has their scenarios, each with its own duration. They are not loaded again, so the
+    report says of an activity that depends on the duration that it is derived for each point.
     """
     from splitbrain.scenarios.completion.sweeps import common_completion
 
-    jobs = [job for job in sweep.jobs() if job.seed == sweep.seeds[0]]
-    assumed = {}
+    shared = {}
     if sweep.raw.get("duration") is None and "duration" not in dict(sweep.vary):
-        longest_us = max(_scenario(sweep, job).duration_us for job in jobs)
-        assumed["duration"] = format_duration(longest_us)
-        sweep = replace(sweep, raw={**sweep.raw, **assumed})
-    points = {format_settings(job.settings): _scenario(sweep, job) for job in jobs}
-    return replace(sweep, completion=common_completion(sweep.raw, assumed, points))
+        shared["duration"] = format_duration(max(point.duration_us for point in points.values()))
+        sweep = replace(sweep, raw={**sweep.raw, **shared})
+    completion = common_completion(sweep.raw, shared, points)
+    if completion is not None:
+        completion = replace(completion, assumed={**completion.assumed, **shared})
+    return replace(sweep, completion=completion)
 
 
 def _check(sweep: Sweep) -> None:

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import csv
-import io
 import math
 import re
 from collections.abc import Callable, Iterator, Sequence
@@ -75,19 +73,20 @@ def _as_quantities(column: Sequence[Any]) -> Iterator[tuple[str, list[float]]]:
 def to_csv(rows: Sequence[Row], keys: Sequence[str] = ()) -> bytes:
     """Format the `records` as CSV, with a byte order mark so that Excel reads it as UTF-8."""
     found = list(records(rows, keys))
-    text = io.StringIO()
-    writer = csv.writer(text, quoting=csv.QUOTE_NONNUMERIC)
-    writer.writerow(map(_csv_cell, found[0] if found else ("seed", "verdict")))
-    writer.writerows(map(_csv_cell, record.values()) for record in found)
-    return text.getvalue().encode("utf-8-sig", "backslashreplace")
+    lines = [found[0] if found else ("seed", "verdict"), *(record.values() for record in found)]
+    text = "".join(",".join(map(_csv_cell, line)) + "\r\n" for line in lines)
+    return text.encode("utf-8-sig", "backslashreplace")
 
 
-def _csv_cell(value: object) -> object:
+def _csv_cell(value: object) -> str:
+    """Quote all text, and leave a missing number empty, which `csv` can only from Python 3.12."""
     if value is None or (isinstance(value, float) and math.isnan(value)):
         return ""
+    if isinstance(value, int | float):
+        return str(value)
+    text = str(value)
     # Even within quotes, a spreadsheet evaluates =1+1, and turns the text 3.10 into 3.1 and 1-2
     # into a date. It does not after a '.
-    text = value.strip() if isinstance(value, str) else ""
-    if text.startswith(_FORMULA_STARTS) or _NUMBER_OR_DATE.fullmatch(text):
-        return f"'{value}"
-    return value
+    if text.strip().startswith(_FORMULA_STARTS) or _NUMBER_OR_DATE.fullmatch(text.strip()):
+        text = f"'{text}"
+    return '"' + text.replace('"', '""') + '"'
