@@ -97,7 +97,8 @@ def _raft_exclusions(run: RunResult) -> Iterator[str]:
     sections = (scenario.parameters, *scenario.node_parameters.values())
     if any(section.get(key) for section in sections for key in ("members", "voters", "learners")):
         yield "the voters may not be the scenario's nodes"
-    calls = (record.call for record in run.history)
+    # A call that has failed, as one does that finds no leader, has changed nothing.
+    calls = (one.call for one in run.history if one.outcome is None or one.outcome.kind != "fail")
     if any(isinstance(call, ChangeMembership) and call.changes for call in calls):
         yield "the workload changes the voters"
     for options in raft_options(run):
