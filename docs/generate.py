@@ -28,7 +28,7 @@ from splitbrain.scenarios.loader import groups, read_raw
 from splitbrain.scenarios.process.registry import PROTOCOLS
 from splitbrain.scenarios.process.system_model import describe_crashes, describe_network
 from splitbrain.scenarios.runs.measures import MEASURES
-from splitbrain.sim.check.replicated_log import RULES
+from splitbrain.sim.check.replicated_log import QUORUMS_INTERSECT, RULES
 from splitbrain.sim.programs.linux.syscalls import table as system_calls
 
 DOCS = Path(__file__).resolve().parent
@@ -86,8 +86,13 @@ def measure_table() -> str:
 
 
 def invariant_table() -> str:
-    rows = ((rule.name, rule.source) for rule in RULES if rule.source)
-    return table(("invariant", "source"), rows)
+    rows = [
+        (rule.name, rule.source, "**guarantee**" if rule.is_guarantee else "rule")
+        for rule in RULES
+        if rule.source
+    ]
+    rows.append((QUORUMS_INTERSECT.name, QUORUMS_INTERSECT.source, "replaces a majority rule"))
+    return table(("invariant", "source", "kind"), rows)
 
 
 def target_table() -> str:

@@ -90,7 +90,7 @@ def _from_monitor(check: str) -> Checker:
 
 
 def _watch_replicated_log(cluster: Cluster, p: Parameters) -> object:
-    monitor = _replicated_log().attach_log_checker(cluster)
+    monitor = _replicated_log().attach_log_checker(cluster, p.get("except") or ())
     cluster.get_or_create_shared_state(CommitReadings).watch(has_bound=bool(p.get("bound_us")))
     return monitor
 
@@ -239,10 +239,11 @@ BUNDLED_CHECKS: dict[str, Check] = {
         Check(
             "replicated-log",
             f"all servers apply the same commands in the same order{RAFT_CLAUSE}",
-            {"bound_us": 0},
+            {"bound_us": 0, "except": ""},
             _check_replicated_log,
             _watch_replicated_log,
             obligations=lambda: (*_replicated_log().OBLIGATIONS, OPTIONAL_CATCH_UP),
+            parsers={"except": lambda value: _replicated_log().parse_excepted(value)},
         ),
         Check(
             "always",

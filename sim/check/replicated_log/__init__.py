@@ -15,6 +15,8 @@ For protocols that decide each slot independently, such as Multi-Paxos, see
 :mod:`splitbrain.sim.check.replicated_log.slot_rules`.
 """
 
+from splitbrain.sim.check.replicated_log.excepted_rules import parse_excepted
+from splitbrain.sim.check.replicated_log.quorums import QUORUMS_INTERSECT
 from splitbrain.sim.check.replicated_log.slot_rules import (
     SLOT_OBLIGATIONS,
     ChosenLogInvariants,
@@ -32,6 +34,7 @@ OBLIGATIONS = (
     COMMITTED,
     READABLE,
     *(rule.obligation for rule in RULES if rule.source),
+    QUORUMS_INTERSECT.obligation,
     *SLOT_OBLIGATIONS,
 )
 """Everything that the check can report, for Raft or for Multi-Paxos."""
@@ -39,10 +42,12 @@ OBLIGATIONS = (
 __all__ = [
     "FIELDS",
     "OBLIGATIONS",
+    "QUORUMS_INTERSECT",
     "RULES",
     "ChosenLogInvariants",
     "ReplicatedLogInvariants",
     "Rule",
     "State",
     "attach_log_checker",
+    "parse_excepted",
 ]

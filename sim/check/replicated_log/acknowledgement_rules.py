@@ -8,7 +8,7 @@ them.
 from __future__ import annotations
 
 from splitbrain.sim.check.replicated_log import premises as on
-from splitbrain.sim.check.replicated_log.cluster_rules import is_quorum
+from splitbrain.sim.check.replicated_log.quorums import is_quorum
 from splitbrain.sim.check.replicated_log.state import RuleTable, State, Step
 
 ACKNOWLEDGEMENT_RULES = RuleTable()
@@ -17,10 +17,11 @@ ACKNOWLEDGEMENT_RULES = RuleTable()
 # `_rule` takes a rule's name, its source, its premise, and the fields whose change triggers it.
 _rule = ACKNOWLEDGEMENT_RULES.define
 _NEEDS = "match_index match_by_id"
+ENTRIES_ARE_DURABLE = "acknowledged entries are durable"
 
 
 @_rule(
-    "acknowledged entries are durable",
+    ENTRIES_ARE_DURABLE,
     "figure 2",
     on.RESTARTS,
     needs=_NEEDS,

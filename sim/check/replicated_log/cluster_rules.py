@@ -14,7 +14,15 @@ from __future__ import annotations
 from typing import Any
 
 from splitbrain.sim.check.replicated_log import premises as on
+from splitbrain.sim.check.replicated_log.acknowledgement_rules import ENTRIES_ARE_DURABLE
 from splitbrain.sim.check.replicated_log.machines import EQUAL_STATES, Applied, MachineRecord
+from splitbrain.sim.check.replicated_log.quorums import (
+    COMMITTED_ON_MAJORITY,
+    ELECTED_BY_MAJORITY,
+    QUORUMS_INTERSECT,
+    find_holders,
+    is_quorum,
+)
 from splitbrain.sim.check.replicated_log.state import RuleTable, Step
 from splitbrain.sim.cluster.early_messages import EarlySends
 
@@ -25,16 +33,6 @@ CLUSTER_RULES = RuleTable()
 _rule = CLUSTER_RULES.define
 _ROLE = ("current_term", "role")
 STATE_MACHINE_SAFETY = "state machine safety"
-
-
-def is_quorum(configuration: Any, nodes: set[str]) -> bool:
-    """Return whether ``nodes`` include a majority of the voters.
-
-    A joint configuration needs majorities of both the old and the new voters (Ongaro's Raft
-    dissertation, §4.3).
-    """
-    halves = (configuration.voters, configuration.voters_outgoing)
-    return all(2 * sum(voter in nodes for voter in half) > len(half) for half in halves if half)
 
 
 @_rule("record votes", "", on.VOTES, "current_term", "voted_for")
@@ -55,13 +53,20 @@ def _record_log_loss_on_recovery(s: Step) -> str | None:
 
     This rule never reports a violation itself.
     """
-    if s.earlier is not None and s.disk_lost("log", "snapshot", "current_term"):
+    if s.earlier is None or s.before is not None:
+        return None
+    if s.disk_lost("log", "snapshot", "current_term") or ENTRIES_ARE_DURABLE in s.known.excepted:
         s.known.lossy.setdefault(s.node.id, []).append(s.earlier)
     return None
 
 
 @_rule(
-    "election safety", "§5.2", on.ELECTIONS, *_ROLE, text="at most one leader is elected per term"
+    "election safety",
+    "§5.2",
+    on.ELECTIONS,
+    *_ROLE,
+    text="at most one leader is elected per term",
+    is_guarantee=True,
 )
 def _check_election_safety(s: Step) -> str | None:
     if not s.became_leader():
@@ -75,7 +80,7 @@ def _check_election_safety(s: Step) -> str | None:
     return f"leads term {s.now.term}, as {other} did"
 
 
-@_rule("leaders are elected by majorities", "§5.2", on.ELECTIONS, *_ROLE, needs="members")
+@_rule(ELECTED_BY_MAJORITY, "§5.2", on.ELECTIONS, *_ROLE, needs="members")
 def _check_elected_by_majority(s: Step) -> str | None:
     if not s.became_leader():
         return None
@@ -107,7 +112,7 @@ def _check_follows_elected_leader(s: Step) -> str | None:
     if now.leader is None or now.is_leader or now.leader not in s.known.latest_states:
         return None
     election = None if now.term in leaders else _find_revealed_election(s, now.leader)
-    if election is not None and (flaw := _check_revealed_election(election)):
+    if election is not None and (flaw := _check_revealed_election(s, election)):
         s.other = now.leader, election.event
         return f"follows {now.leader}, which {flaw}"
     elected = leaders.get(now.term)
@@ -123,7 +128,7 @@ def _find_revealed_election(s: Step, leader: str) -> Step | None:
     return s.known.unsynced_elections.get((s.now.term, leader))
 
 
-def _check_revealed_election(election: Step) -> str | None:
+def _check_revealed_election(s: Step, election: Step) -> str | None:
     """Check and count an election that is not durable, because a follower has learned of it.
 
     The step may never become durable, but a crash can no longer undo its effects.
@@ -131,11 +136,16 @@ def _check_revealed_election(election: Step) -> str | None:
     leader = election.node.id
     # The leader's vote for itself may be among its pending writes.
     election.known.votes.setdefault(election.now.term, {}).setdefault(leader, leader)
-    return (
-        _check_election_safety(election)
-        or _check_elected_by_majority(election)
-        or _check_leader_completeness(election)
-    )
+    names = ("election safety", ELECTED_BY_MAJORITY, "leader completeness")
+    rules = [rule for rule in CLUSTER_RULES if rule.name in names]
+    if s.known.compares_quorums:
+        rules.append(QUORUMS_INTERSECT)
+    for rule in rules:
+        flaw = rule.check(election)
+        if flaw is not None and rule.name not in s.known.ignored:
+            s.applied_rule = rule
+            return flaw
+    return None
 
 
 @_rule(
@@ -144,6 +154,7 @@ def _check_revealed_election(election: Step) -> str | None:
     on.FOLLOWER_LOG_CHANGES,
     "log",
     text="two logs that have an entry with the same index and term are identical up to that entry",
+    is_guarantee=True,
 )
 def _check_log_matching(s: Step) -> str | None:
     log, places = s.now.log, s.known.places
@@ -188,6 +199,7 @@ def _check_log_matching(s: Step) -> str | None:
     on.ELECTIONS_AFTER_COMMIT,
     *_ROLE,
     text="a leader's log contains every entry committed in earlier terms",
+    is_guarantee=True,
 )
 def _check_leader_completeness(s: Step) -> str | None:
     known, log = s.known, s.now.log
@@ -213,6 +225,7 @@ def _check_leader_completeness(s: Step) -> str | None:
     "commit_index",
     "log",
     text="no two servers apply different commands at the same log index",
+    is_guarantee=True,
 )
 def _check_state_machine_safety(s: Step) -> str | None:
     known, log, node = s.known, s.now.log, s.node.id
@@ -261,14 +274,28 @@ def _check_commits_current_term(s: Step) -> str | None:
         return None
     index = now.commit_index
     term = s.term_at(index)
-    if term is None or term == now.term:
+    if term is None or term == now.term or _is_acknowledged_by_all(s, index):
         return None
     s.index = index
     return f"directly committed index {index} of term {term} as leader of term {now.term}"
 
 
+def _is_acknowledged_by_all(s: Step, index: int) -> bool:
+    """Return whether every server stores an entry and has told the leader so (§5.4.2).
+
+    Any later leader then has the entry, unless other voters can elect it. What the servers store is
+    not enough, because a leader that counts only a majority is often that lucky.
+    """
+    now = s.now
+    if now.match is None or len(s.known.voter_sets) > 1:
+        return False
+    members = set(now.configuration.members())
+    acknowledged = {node for node in members if now.match.get(node, 0) >= index}
+    return acknowledged | {s.node.id} == members == find_holders(s, index)
+
+
 @_rule(
-    "committed entries are on a majority",
+    COMMITTED_ON_MAJORITY,
     "§5.3",
     on.LEADER_COMMITS,
     "commit_index",
@@ -287,20 +314,9 @@ def _check_committed_on_majority(s: Step) -> str | None:
     return f"committed index {index}, which only {', '.join(sorted(holders))} {verb}"
 
 
-def find_holders(s: Step, index: int) -> set[str]:
-    """Return the members that hold the leader's entry, or did until their disk lost it."""
-    term, states = s.term_at(index), s.known.latest_states
-    holders = set()
-    for node in s.now.configuration.members():
-        if node == s.node.id or node not in states:  # an unmonitored node is assumed to have it
-            holders.add(node)
-            continue
-        if any(one.may_hold(index, term) for one in (states[node], *s.known.lossy.get(node, ()))):
-            holders.add(node)
-    return holders
-
-
-@_rule(EQUAL_STATES, "§2", on.MACHINES, "last_applied", needs="last_applied machine")
+@_rule(
+    EQUAL_STATES, "§2", on.MACHINES, "last_applied", needs="last_applied machine", is_guarantee=True
+)
 def _check_state_machines_agree(s: Step) -> str | None:
     if not s.known.machines.is_sampled(s.now.applied):
         return None

@@ -47,6 +47,8 @@ def passes_fast_path(
     kind = LEADER if is_leader else NON_LEADER  # flags that say which rules the step has tested
     if log is not old_log:
         kind |= LOG
+        if old_commit > old_log.last_index:  # the new entries would count as compared already
+            return False
         if not _is_valid_append(known, old_log, log, type(configuration), term):
             return False
     if not is_leader:

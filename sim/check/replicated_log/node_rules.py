@@ -22,6 +22,7 @@ _rule = NODE_RULES.define
 _ROLE = ("current_term", "role")
 _INDEXES = ("last_applied", "commit_index")
 _PROGRESS = ("match_index", "next_index")
+_COMMIT_IS_MONOTONE = "commit is monotone"
 
 
 @_rule("terms are monotone", "figure 2", on.TERM_CHANGES, "current_term")
@@ -60,7 +61,7 @@ def _check_leader_id(s: Step) -> str | None:
     return None
 
 
-@_rule("commit is monotone", "figure 2", on.COMMITS, "commit_index")
+@_rule(_COMMIT_IS_MONOTONE, "figure 2", on.COMMITS, "commit_index")
 def _check_commit_monotone(s: Step) -> str | None:
     if s.before is not None and s.now.commit_index < s.before.commit_index:
         return f"decreased its commit index, {s.before.commit_index} → {s.now.commit_index}"
@@ -76,9 +77,16 @@ def _check_applied_monotone(s: Step) -> str | None:
 
 @_rule("applied ≤ committed", "§5.3", on.APPLIES, *_INDEXES, needs="durability last_applied")
 def _check_applied_within_commit(s: Step) -> str | None:
-    if s.now.applied > s.now.commit_index:
+    if s.now.applied > _last_committed(s):
         return f"applied index {s.now.applied}, but its commit index is {s.now.commit_index}"
     return None
+
+
+def _last_committed(s: Step) -> int:
+    """Return the node's commit index, or the cluster's if a node may lower its own."""
+    if _COMMIT_IS_MONOTONE in s.known.excepted:
+        return max(s.now.commit_index, s.known.highest)
+    return s.now.commit_index
 
 
 @_rule("commit ≤ last index", "§5.3", on.COMMITS, "commit_index", "log")
@@ -94,6 +102,7 @@ def _check_commit_within_log(s: Step) -> str | None:
     on.LEADER_LOG_CHANGES,
     "log",
     text="a leader never overwrites or deletes entries in its log",
+    is_guarantee=True,
 )
 def _check_leader_append_only(s: Step) -> str | None:
     before, now = s.before, s.now
@@ -158,7 +167,7 @@ def _check_snapshot_monotone(s: Step) -> str | None:
 )
 def _check_snapshot_committed(s: Step) -> str | None:
     snapshot = s.now.snapshot
-    if snapshot is not None and snapshot.last_index > s.now.commit_index:
+    if snapshot is not None and snapshot.last_index > _last_committed(s):
         return (
             f"has a snapshot up to {snapshot.last_index}, but its commit index is "
             f"{s.now.commit_index}"

@@ -14,7 +14,7 @@ and ``last_applied``.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -74,7 +74,7 @@ _NEVER_SEEN = _Snapshot()
 class ChosenLogInvariants:
     """Checks after each step that nodes agree on every slot's value; keeps the first violation."""
 
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: Cluster, excepted: Collection[str] = ()) -> None:
         self.steps = 0
         self.broken: Violated | None = None
         self.place: int | None = None
@@ -88,7 +88,9 @@ class ChosenLogInvariants:
         self._with_machine: set[str] = set()
         self._servers = 0
         self._lacks_log = False
-        self._raft = ReplicatedLogInvariants(cluster) if _has_raft_nodes(cluster) else None
+        self._raft = None
+        if _has_raft_nodes(cluster):
+            self._raft = ReplicatedLogInvariants(cluster, excepted=excepted)
         for node in cluster.non_byzantine_nodes.values():
             if _has_chosen_slots(node):
                 self._servers += 1
@@ -264,7 +266,9 @@ def _has_raft_nodes(cluster: Cluster) -> bool:
     return any(not missing_raft_fields(node) for node in cluster.non_byzantine_nodes.values())
 
 
-def attach_log_checker(cluster: Cluster) -> ReplicatedLogInvariants | ChosenLogInvariants:
+def attach_log_checker(
+    cluster: Cluster, excepted: Collection[str] = ()
+) -> ReplicatedLogInvariants | ChosenLogInvariants:
     """Attach the Multi-Paxos or the Raft log checker, depending on the processes' fields."""
     raft = _has_raft_nodes(cluster)
     others = (node for node in cluster.non_byzantine_nodes.values() if missing_raft_fields(node))
@@ -272,5 +276,5 @@ def attach_log_checker(cluster: Cluster) -> ReplicatedLogInvariants | ChosenLogI
         _has_chosen_slots(node) and has_chosen_log(node.process, beside_raft=raft)
         for node in others
     ):
-        return ChosenLogInvariants(cluster)
-    return ReplicatedLogInvariants(cluster)
+        return ChosenLogInvariants(cluster, excepted)
+    return ReplicatedLogInvariants(cluster, excepted=excepted)

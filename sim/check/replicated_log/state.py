@@ -83,10 +83,22 @@ Values = tuple[Any, ...]
 """The fields of a `State` as a plain tuple, which costs a third as much and usually suffices."""
 
 
+class Quorums(NamedTuple):
+    """The distinct sets of nodes that have elected a leader, and that have committed an entry."""
+
+    elected: list[set[str]]
+    committed: list[set[str]]
+
+
 class ClusterRecord:
     """Cluster-wide bookkeeping for the Raft invariants.
 
     Attributes:
+        excepted: The names of the rules that the scenario leaves out.
+        ignored: Those, and the names of the rules that have failed already.
+        compares_quorums: Whether `quorums.QUORUMS_INTERSECT` is checked.
+        quorums: What that rule has seen, by configuration.
+        voter_sets: The voters of each configuration that a node has used.
         leaders: The leader of each term.
         elected_in: The event that made each term's leader.
         unsynced_elections: The steps that made a leader but are not durable, by (term, leader).
@@ -107,8 +119,13 @@ class ClusterRecord:
         tally: The number of checked steps of each kind; see `premises`.
     """
 
-    def __init__(self, nodes: dict[str, Node]) -> None:
+    def __init__(self, nodes: dict[str, Node], excepted: Collection[str] = ()) -> None:
         self.nodes = nodes
+        self.excepted = frozenset(excepted)
+        self.ignored = set(excepted)
+        self.compares_quorums = False
+        self.quorums: dict[Any, Quorums] = {}
+        self.voter_sets: set[frozenset[str]] = set()
         self.leaders: dict[int, str] = {}
         self.elected_in: dict[int, int] = {}
         self.unsynced_elections: dict[tuple[int, str], Step] = {}
@@ -178,6 +195,11 @@ class ClusterRecord:
         """Return the term of the entry that was committed at ``index``, if it is known."""
         entry = self.committed.get(index)
         return self.compacted_terms.get(index) if entry is None else int(entry.term)
+
+    def record_voters(self, configuration: Any) -> None:
+        """Record the voters of a configuration. A server that has yet to join knows none."""
+        if configuration.voters:
+            self.voter_sets.add(frozenset(configuration.voters))
 
     def record_acknowledged(self, node: str, index: int) -> None:
         """Record that a leader counts ``node`` as holding its log up to ``index``."""
@@ -253,12 +275,13 @@ class Step:
     the same as ``earlier``, but None after a crash. A rule sets ``index`` if its violation concerns
     a log entry, and ``other`` to the node that it conflicts with and, if known, that node's event.
     A majority rule sets ``supporters`` to the voters or replicas that were too few. After a
-    restart, ``lost_fields`` names the durable fields that the node's disk has lost.
+    restart, ``lost_fields`` names the durable fields that the node's disk has lost. A rule that
+    fails by applying another one to an earlier step sets ``applied_rule`` to that rule.
     """
 
     __slots__ = (
-        "_kept", "before", "earlier", "entry", "event", "index", "known", "lost_fields", "node",
-        "now", "other", "supporters",
+        "_kept", "applied_rule", "before", "earlier", "entry", "event", "index", "known",
+        "lost_fields", "node", "now", "other", "supporters",
     )  # fmt: skip
 
     def __init__(
@@ -268,6 +291,7 @@ class Step:
         self.other: tuple[str, int] | None = None
         self.supporters: Collection[str] = ()
         self.lost_fields: Collection[str] = ()
+        self.applied_rule: Rule | None = None
         self.earlier = earlier
         # Item 0 is the process, which a restart replaces with a new object.
         self.before = earlier if earlier is not None and earlier[0] is now[0] else None
@@ -305,6 +329,11 @@ class Step:
         if term is None and before is not None and self.now.is_leader and before.is_leader:
             return before.term_at(index)  # a leader only appends
         return term
+
+    def clear_findings(self) -> None:
+        """Forget what a failed rule has set, because the remaining rules share the step."""
+        self.index = self.entry = self.other = self.applied_rule = None
+        self.supporters = ()
 
     def new_entries(self) -> Iterator[tuple[int, Any]]:
         """Iterate over ``(index, entry)`` for the entries that this step added to the log."""
@@ -356,6 +385,8 @@ class Rule:
             that `adapter` decides.
         premise: The steps that could violate it, which are its instances.
         text: Its definition, if the name does not say it all.
+        is_guarantee: Whether Raft promises it. The other rules are how standard Raft keeps its
+            promises, and a safe variant may break one.
     """
 
     name: str
@@ -365,6 +396,7 @@ class Rule:
     needs: tuple[str, ...] = ()
     premise: Premise = _ALL_STEPS
     text: str = ""
+    is_guarantee: bool = False
 
     def __str__(self) -> str:
         return f"{self.name} ({self.source})"
@@ -383,12 +415,20 @@ class RuleTable(list[Rule]):
     """Rules in the order of their definition, which is the order in which they are checked."""
 
     def define(
-        self, name: str, source: str, premise: Premise, *about: str, needs: str = "", text: str = ""
+        self,
+        name: str,
+        source: str,
+        premise: Premise,
+        *about: str,
+        needs: str = "",
+        text: str = "",
+        is_guarantee: bool = False,
     ) -> Callable[[RuleCheck], RuleCheck]:
         """Add the decorated check as a `Rule`. ``needs`` is separated by spaces."""
 
         def add(check: RuleCheck) -> RuleCheck:
-            self.append(Rule(name, source, about, check, tuple(needs.split()), premise, text))
+            needed = tuple(needs.split())
+            self.append(Rule(name, source, about, check, needed, premise, text, is_guarantee))
             return check
 
         return add

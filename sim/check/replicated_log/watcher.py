@@ -1,18 +1,15 @@
-"""Checks replicated-log invariants after every step of a node.
+"""Checks the Raft invariants on the steps that `monitors` passes on, and derives the verdict.
 
-Only invariants that depend on a changed field are evaluated.
+The first violation decides the verdict. Unless it is of a guarantee, checking goes on, so that the
+report can say whether one broke later.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Sequence
-from functools import partial
-from itertools import compress
-from operator import attrgetter, is_not
+from collections.abc import Collection, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain.protocols.contract import declaration_of, has_role
-from splitbrain.protocols.spec import spec_of
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.replicated_log.acknowledgement_rules import ACKNOWLEDGEMENT_RULES
 from splitbrain.sim.check.replicated_log.adapter import (
@@ -27,18 +24,22 @@ from splitbrain.sim.check.replicated_log.cluster_rules import (
     STATE_MACHINE_SAFETY,
     compare_applied_state,
 )
-from splitbrain.sim.check.replicated_log.fast_path import passes_fast_path
 from splitbrain.sim.check.replicated_log.inference import MembershipEvidence, read_other_attributes
 from splitbrain.sim.check.replicated_log.machines import EQUAL_STATES, MachineRecord
 from splitbrain.sim.check.replicated_log.member_rules import MEMBER_RULES
+from splitbrain.sim.check.replicated_log.monitors import AdaptedMonitor, ClassRules, NodeMonitor
 from splitbrain.sim.check.replicated_log.node_rules import NODE_RULES
 from splitbrain.sim.check.replicated_log.premises import (
     FOLLOWER_COMMITS,
     LEADER_COMMITS,
     classify_step,
 )
+from splitbrain.sim.check.replicated_log.quorums import (
+    COMMITTED_ON_MAJORITY,
+    MAJORITY_RULES,
+    QUORUMS_INTERSECT,
+)
 from splitbrain.sim.check.replicated_log.state import (
-    ATTRIBUTES,
     FIELDS,
     ClusterRecord,
     Rule,
@@ -48,6 +49,7 @@ from splitbrain.sim.check.replicated_log.state import (
 )
 from splitbrain.sim.check.result import Obligation, Result, Violated
 from splitbrain.sim.check.step_watchers import add_after_step_callback
+from splitbrain.sim.units import format_duration
 
 if TYPE_CHECKING:
     from splitbrain.sim.cluster import Cluster
@@ -69,164 +71,8 @@ _NOT_REPLICATED = (
     "entries were never compared between two servers"
 )
 
-RuleRunner = Callable[["Node", Values, tuple[Rule, ...], int], None]
-
-
-class _ClassRules:
-    """The log invariants that apply to one process class."""
-
-    def __init__(self, process: Any, rules: Sequence[Rule]) -> None:
-        names = {*spec_of(type(process)).declared, *NEEDS}
-        self.rules = tuple(rule for rule in rules if names.issuperset(rule.needs))
-        self._rules_by_change: dict[tuple[bool, ...], tuple[Rule, ...]] = {}
-
-    def rules_affected_by_change(
-        self, before: tuple[Any, ...], after: tuple[Any, ...]
-    ) -> tuple[Rule, ...]:
-        """Return the invariants that need rechecking because a field they depend on has changed.
-
-        ``before`` and ``after`` are the node's field values before and after a step.
-        """
-        # There is one flag for each of `ATTRIBUTES`; the values begin with the process itself.
-        change_flags = tuple(map(is_not, before[1:], after[1:]))
-        affected = self._rules_by_change.get(change_flags)
-        if affected is None:
-            changed = set(compress(ATTRIBUTES, change_flags))
-            affected = tuple(rule for rule in self.rules if not changed.isdisjoint(rule.about))
-            self._rules_by_change[change_flags] = affected
-        return affected
-
-
-_CLASS_RULES: dict[tuple[type, tuple[Rule, ...]], _ClassRules] = {}
+_CLASS_RULES: dict[tuple[type, tuple[Rule, ...]], ClassRules] = {}
 """A cache that all clusters share, keyed by the process class and the rules to check."""
-
-_read_attributes = attrgetter(*ATTRIBUTES)
-
-
-class _NodeMonitor:
-    """Monitors one node, keeping its field values as of its last step."""
-
-    __slots__ = ("class_rules", "fast", "known", "run_rules", "steps", "unsynced", "values")
-
-    def __init__(
-        self, class_rules: _ClassRules, known: ClusterRecord, run_rules: RuleRunner, *, fast: bool
-    ) -> None:
-        self.class_rules = class_rules
-        self.known = known
-        self.run_rules = run_rules
-        self.fast = fast  # whether the fast path applies
-        self.steps = 0
-        self.values: Values = (None,) * len(State._fields)
-        self.unsynced: Values = self.values  # with a disk: those that wait for the fsync
-
-    def after_step(self, node: Node) -> None:
-        """Check the log invariants after a step of this node.
-
-        The full check is skipped if no monitored field changed, or if the fast path shows that the
-        step is valid.
-
-        This is a hot path, so the values are plain tuples in the order of `State`, and the loop
-        over `ATTRIBUTES` is unrolled. Fields are compared by identity: a field holds the same
-        object until it is assigned.
-        """
-        self.steps += 1
-        process = node.process
-        has_disk = node.disk is not None
-        before: Values = self.unsynced if has_disk else self.values
-        (
-            previous_process, commit_index, round_number, term, voted_for, role, log, last_applied,
-            snapshot, leader, match_index, next_index, configurations, acked, lease_from_us,
-            configuration, machine, sessions, handed_over,
-        ) = before  # fmt: skip
-        # A routine step changes none of these fields.
-        if (
-            self.fast
-            and process is previous_process
-            and process.role is role
-            and process.current_term is term
-            and process.leader is leader
-            and process.voted_for is voted_for
-            and process.snapshot is snapshot
-            and process.configurations is configurations
-            and process.configuration is configuration
-            and process.handed_over is handed_over
-        ):
-            if (
-                process.log is log
-                and process.commit_index is commit_index
-                and process.last_applied is last_applied
-                and process.match_index is match_index
-                and process.acked is acked
-                and process.round is round_number
-                and process.next_index is next_index
-                and process.lease_from_us is lease_from_us
-                and (not has_disk or (process.machine is machine and process.sessions is sessions))
-            ):
-                return  # nothing has changed
-            now = (
-                process, process.commit_index, process.round, term, voted_for, role, process.log,
-                process.last_applied, snapshot, leader, process.match_index, process.next_index,
-                configurations, process.acked, process.lease_from_us, configuration,
-                process.machine, process.sessions, handed_over,
-            )  # fmt: skip
-            if has_disk:
-                self._when_durable(self._check_routine_step, node, now)
-                return
-            if passes_fast_path(self.known, node.id, before, now, node.step_cause):
-                self.values = self.known.latest[node.id] = now
-                return
-
-        now = (process, *_read_attributes(process))
-        if not has_disk:
-            self._check_affected_rules(node, now, node.step_cause)
-            return
-        has_new_role_or_term = process.role is not role or process.current_term != term
-        if has_new_role_or_term and process.role._name_ == "LEADER":
-            election = Step(node, None, State(*now), self.known, node.step_cause)
-            self.known.unsynced_elections[process.current_term, node.id] = election
-        self._when_durable(self._check_affected_rules, node, now)
-
-    def _when_durable(self, check: Callable[..., None], node: Node, now: Values) -> None:
-        """Check a step once its writes are durable, since a crash before then would undo it."""
-        self.unsynced = now
-        node.when_durable(partial(check, node, now, node.step_cause))
-
-    def _check_routine_step(self, node: Node, now: Values, event: int) -> None:
-        """Check a step that has changed only fields which the fast path covers."""
-        known, before = self.known, self.values
-        if self.fast and now != before and passes_fast_path(known, node.id, before, now, event):
-            self.values = known.latest[node.id] = now
-        else:
-            self._check_affected_rules(node, now, event)
-
-    def _check_affected_rules(self, node: Node, now: Values, event: int) -> None:
-        """Check the log invariants that depend on a field changed by the node's step."""
-        before = self.values
-        is_new_process = now[0] is not before[0]  # as after a boot or a recovery
-        if is_new_process:
-            rules = self.class_rules.rules
-        elif now == before:
-            return
-        else:
-            rules = self.class_rules.rules_affected_by_change(before, now)
-        self.values = now
-        # Even if no rule is affected, this records `now`, which the final comparison needs.
-        self.run_rules(node, now, rules, event)
-
-
-class _AdaptedMonitor(_NodeMonitor):
-    """Monitors a node whose state needs converting; ``read`` returns None if that fails."""
-
-    __slots__ = ("read",)
-    read: Callable[[Node], State | None]
-
-    def after_step(self, node: Node) -> None:
-        """Check the log invariants once this node's step is durable."""
-        self.steps += 1
-        now = self.read(node)
-        if now is not None:
-            event = node.step_cause
-            node.when_durable(lambda: self._check_affected_rules(node, now, event))
 
 
 def missing_raft_fields(node: Node) -> list[str]:
@@ -255,18 +101,43 @@ class _Obstacle(NamedTuple):
     needs: str
 
 
-class ReplicatedLogInvariants:
-    """Checks the Raft invariants on a cluster's nodes and keeps the first violation."""
+class Consequences(NamedTuple):
+    """What a run showed after its first violation, which was of no guarantee.
 
-    def __init__(self, cluster: Cluster, rules: Sequence[Rule] = RULES) -> None:
+    Attributes:
+        rules: The names of the rules that failed, other than guarantees.
+        guarantee: The first violation of a guarantee, in words, or "" if there was none.
+        can_except: Whether ``except`` accepts all of ``rules``.
+    """
+
+    rules: tuple[str, ...]
+    guarantee: str
+    can_except: bool
+
+
+class ReplicatedLogInvariants:
+    """Checks the Raft invariants on a cluster's nodes and keeps the first violation.
+
+    The rules named in ``excepted`` cannot fail. They still run, because others need their records.
+    """
+
+    def __init__(
+        self, cluster: Cluster, rules: Sequence[Rule] = RULES, excepted: Collection[str] = ()
+    ) -> None:
         self.cluster = cluster
         self.rules = tuple(rules)
-        self.known = ClusterRecord(cluster.non_byzantine_nodes)
+        self.excepted = tuple(excepted)
+        self.known = ClusterRecord(cluster.non_byzantine_nodes, excepted)
+        if not MAJORITY_RULES.isdisjoint(excepted):
+            self.rules += (QUORUMS_INTERSECT,)
+            self.known.compares_quorums = True
         self._failure: _Failure | None = None
+        self._broken_guarantee: _Failure | None = None
+        self._has_stopped = False
         # A majority rule that failed without a declared membership; later steps may excuse it.
         self._doubtful: _Failure | None = None
         self._voters_field: str | None = None  # the field that excuses it, once one is found
-        self._watched: list[_NodeMonitor] = []
+        self._watched: list[NodeMonitor] = []
         self._adapters: dict[str, RaftAdapter] = {}
         self._entries: dict[tuple[int, int], Any] = {}  # shared by the adapters; by (index, term)
         self._unreadable: _Obstacle | None = None
@@ -281,12 +152,12 @@ class ReplicatedLogInvariants:
     def _watch_node(self, node: Node) -> None:
         key = (type(node.process), self.rules)
         if key not in _CLASS_RULES:
-            _CLASS_RULES[key] = _ClassRules(node.process, self.rules)
-        monitor_class = _AdaptedMonitor if needs_adapter(type(node.process)) else _NodeMonitor
+            _CLASS_RULES[key] = ClassRules(node.process, self.rules)
+        monitor_class = AdaptedMonitor if needs_adapter(type(node.process)) else NodeMonitor
         monitor = monitor_class(
             _CLASS_RULES[key], self.known, self._run_rules, fast=self.rules == RULES
         )
-        if isinstance(monitor, _AdaptedMonitor):
+        if isinstance(monitor, AdaptedMonitor):
             self._adapters[node.id] = RaftAdapter(node.process, self._servers, self._entries)
             monitor.read = self._read_through_adapter
         self._watched.append(monitor)
@@ -343,9 +214,41 @@ class ReplicatedLogInvariants:
             return self._failure
         return self._doubtful
 
+    def consequences(self) -> Consequences | None:
+        """Say what else broke, if the first violation was of no guarantee. Call `result` first.
+
+        Return None also if no guarantee broke only because checking could not go on.
+        """
+        first, later = self._first_failure(), self._broken_guarantee
+        if first is None or first.rule.is_guarantee:
+            return None
+        if later is None and (self._has_stopped or self._unreadable):
+            return None
+        failed = self.known.ignored - self.known.excepted
+        if self._voters_field:  # that field has excused the majority rules
+            failed -= MAJORITY_RULES
+        guarantee = ""
+        if later is not None:
+            guarantee = f"{later.rule}: at {format_duration(later.time_us)}, {later.detail}"
+        return Consequences(tuple(sorted(failed)), guarantee, QUORUMS_INTERSECT.name not in failed)
+
     def _run_rules(self, node: Node, now: Values, selected: tuple[Rule, ...], event: int) -> None:
-        if self._failure is not None:
+        if self._has_stopped:
             return
+        try:
+            self._check_step(node, now, selected, event)
+        except Exception:
+            # A rule may rely on the one that has failed, and that must not cost us the verdict.
+            if self._failure is None:
+                raise
+            self._stop()
+
+    def _stop(self) -> None:
+        self._has_stopped = True
+        for watched in self._watched:  # freeze the recorded states
+            watched.fast = False
+
+    def _check_step(self, node: Node, now: Values, selected: tuple[Rule, ...], event: int) -> None:
         known = self.known
         earlier = known.latest.get(node.id)
         known.latest[node.id] = now
@@ -353,10 +256,10 @@ class ReplicatedLogInvariants:
         step = Step(node, before, State(*now), known, event)
         if step.before is None:
             step.lost_fields = known.take_disk_losses(node)
+        if before is None or before.configuration is not step.now.configuration:
+            known.record_voters(step.now.configuration)
         adapter = self._adapters.get(node.id)
         unmet = None if adapter is None else adapter.unmet  # needs that this server does not meet
-        if unmet and self._doubtful:
-            unmet = unmet | {"members"}
         if unmet and "last_applied" in unmet and "machine" not in unmet:
             known.machines.record_unindexed(node.id, step.now.commit_index, step.now.machine)
         known.count_step_and_prune(classify_step(step))
@@ -364,28 +267,38 @@ class ReplicatedLogInvariants:
             if unmet and rule.needs and not unmet.isdisjoint(rule.needs):
                 continue
             what = rule.check(step)
-            if what is not None and self._record_failure(rule, what, step):
+            if what is None:
+                continue
+            if self._record_failure(rule, what, step):
                 return
+            step.clear_findings()
 
     def _record_failure(self, rule: Rule, what: str, step: Step) -> bool:
         """Record that a rule failed, and return whether that ends the check."""
+        broken = step.applied_rule or rule
+        if broken.name in self.known.ignored:
+            return False
         for name, adapter in self._adapters.items():
             if adapter.offset_field is not None:
                 problem = describe_sliced_log(adapter.offset_field)
                 why = f"cannot read the state of {name}: {problem}"
                 self._unreadable = _Obstacle(why, NEEDS["compaction"])
                 return True
-        failure = self._build_failure(rule, what, step)
+        failure = self._build_failure(broken if rule.name in self.excepted else rule, what, step)
+        if broken.is_guarantee:
+            self._failure = self._failure or failure
+            self._broken_guarantee = failure._replace(rule=broken)
+            self._stop()
+            return True
+        self.known.ignored.add(broken.name)
         is_declared = declaration_of(type(step.now.process)).membership is not None
         if "members" in rule.needs and step.node.id in self._adapters and not is_declared:
-            self._doubtful = self._doubtful or failure
+            if self._failure is None:
+                self._doubtful = self._doubtful or failure
             self._first_failure()  # look for the voters now, since they may change back
-            step.index = None  # the remaining rules share the step
-            return False
-        self._failure = failure
-        for watched in self._watched:  # freeze the recorded states
-            watched.fast = False
-        return True
+        else:
+            self._failure = self._failure or failure
+        return False
 
     def _build_failure(self, rule: Rule, what: str, step: Step) -> _Failure:
         node = step.node.id
@@ -424,7 +337,7 @@ class ReplicatedLogInvariants:
         for name, state in self.known.latest_states.items():
             node = self.cluster.nodes[name]
             adapter = self._adapters.get(name)
-            if self._failure or (adapter and not adapter.unmet.isdisjoint(rule.needs)):
+            if self._has_stopped or (adapter and not adapter.unmet.isdisjoint(rule.needs)):
                 continue
             step = Step(node, None, state, self.known, node.step_cause)
             if what := compare_applied_state(step, final, state.applied, state):
@@ -438,14 +351,19 @@ class ReplicatedLogInvariants:
         applicable = max((len(watched.class_rules.rules) for watched in self._watched), default=0)
         # A rule without a source only does bookkeeping, and is not reported as an invariant.
         named = sum(bool(rule.source) for rule in self.rules)
-        which = f"all {named - skipped} evaluated" if skipped else "all"
-        facts = {
+        left_out = skipped + len(self.excepted)
+        which = f"all {named - left_out} evaluated" if left_out else "all"
+        summary = f"{which} invariants of the replicated log held"
+        facts: dict[str, object] = {
             "steps": self.steps,
             "committed": self.known.highest,
             "terms": len(self.known.leaders),
-            "rules": applicable - skipped,
+            "rules": applicable - left_out,
         }
-        return evidence.verdict(f"{which} invariants of the replicated log held", facts)
+        if self.excepted:
+            summary += f"; excepted: {', '.join(self.excepted)}"
+            facts["excepted"] = self.excepted
+        return evidence.verdict(summary, facts)
 
     def _collect_evidence(self) -> Evidence:
         evidence = Evidence()
@@ -484,7 +402,8 @@ class ReplicatedLogInvariants:
             if rule.name == STATE_MACHINE_SAFETY and not self._has_compared_commits(skipped):
                 obligation = obligation._replace(if_none=_NOT_REPLICATED)
                 instances = 0
-            is_evaluated = rule.source and rule in applicable and rule not in skipped
+            is_left_out = rule in skipped or rule.name in self.excepted
+            is_evaluated = rule.source and rule in applicable and not is_left_out
             if rule.name == EQUAL_STATES:
                 machines = self._compare_final_states(rule)
                 if is_evaluated and not self._find_obstacle():  # which explains the verdict better
@@ -498,7 +417,9 @@ class ReplicatedLogInvariants:
 
     def _has_compared_commits(self, skipped: Collection[Rule]) -> bool:
         """Return whether a commit was checked against another server, or there is no other."""
-        counts_replicas = not any("members" in rule.needs for rule in skipped)
+        counts_replicas = COMMITTED_ON_MAJORITY not in self.excepted and not any(
+            "members" in rule.needs for rule in skipped
+        )
         return (
             len(self._watched) == 1
             or FOLLOWER_COMMITS.count_in(self.known.tally) > 0
@@ -515,7 +436,7 @@ class ReplicatedLogInvariants:
             lacking = [need for need in rule.needs if need in unmet]
             if rule.name == EQUAL_STATES and "machine" not in lacking:
                 continue  # `MachineRecord` can do without the rest
-            if lacking:
+            if lacking and rule.name not in self.excepted:
                 skipped[rule] = NEEDS[lacking[0]]
         return skipped
 
@@ -526,7 +447,11 @@ class ReplicatedLogInvariants:
                 map(missing_raft_fields, self.cluster.nodes.values()), key=len, default=FIELDS
             )
             names = ", ".join(f"`{name}`" for name in missing)
-            why = f"no node has the fields of a replicated log: nothing was checked; add {names}"
+            why = (
+                f"no node has the fields of a replicated log: nothing was checked; add {names}. If "
+                "the protocol is not Raft, add only a field or property `chosen`: the committed "
+                "commands in log order, as a tuple or an sb.Log"
+            )
             return _Obstacle(why, f"{names}, as fields or properties")
         if not self._watched:
             why = "all nodes with a replicated log are Byzantine: nothing was checked"

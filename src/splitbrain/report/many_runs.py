@@ -68,7 +68,10 @@ def note_lines(result: Mapping[str, Any]) -> Iterator[str]:
     """Yield the notes of a run's result or of a summary, which belong right under the verdict."""
     for note in result.get("notes", ()):
         if note != result.get("why"):
-            yield from _wrapped(f"note: {one_line(note)}", "  ")
+            text, colon, line_to_paste = note.partition(":\n")
+            yield from _wrapped(f"note: {one_line(text + colon.strip())}", "  ")
+            if line_to_paste:  # wrapping would break it
+                yield f"      {one_line(line_to_paste)}"
 
 
 def _wrapped(text: str, indent: str) -> list[str]:

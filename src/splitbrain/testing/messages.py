@@ -12,6 +12,7 @@ from splitbrain.report.explanation.brief import wrapped
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.sanitize import one_line, printable
 from splitbrain.scenarios import releases
+from splitbrain.scenarios.checks.broken_rules import broken_rule_notes
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.check.result import Violated
@@ -44,7 +45,11 @@ def violation_message(run: RunResult) -> str:
     # Tests match the checks' own words, so the message keeps those that the explanation rephrases.
     words = "; ".join(why if why == f"not {kind}" else f"{kind}: {why}" for kind, why in verdicts)
     text = explained_violation(run)
-    return text if words in text else f"{text}\n\nverdict: {printable(words)}"
+    if words not in text:
+        text += f"\n\nverdict: {printable(words)}"
+    for note in broken_rule_notes(run):
+        text += f"\n\nnote: {printable(note)}"
+    return text
 
 
 def explained_violation(run: RunResult) -> str:

@@ -90,10 +90,10 @@ def test_response_without_an_outcome_fails_the_stage_and_names_its_sender():
 
 
 def test_invariant_of_the_handout_is_stated_as_its_own_sentence():
-    stage, *patch = BUGS["raft"]["always-truncates"]
+    stage, *patch = BUGS["raft"]["stale-candidate-gets-vote"]
     explanation = grade("raft", patched("raft", *patch), stage).explanation
-    assert "match_index[peer] is an index up to which the peer's log" in explanation.property
-    assert "removed an entry that it had acknowledged" in explanation.happened
+    assert explanation.property == checks.votes_go_to_candidates.__doc__.rstrip(".")
+    assert "was no candidate" in explanation.happened
 
 
 def test_exceeded_event_limit_says_how_far_the_run_got():

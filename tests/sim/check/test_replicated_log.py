@@ -422,10 +422,10 @@ def test_fast_path_finds_the_same_violations_as_the_full_rules(name: str, has_di
     assert (swift.result().verdict == "ok") is (name == "nothing")
     assert (swift.index, str(swift.rule)) == (thorough.index, str(thorough.rule))
     assert swift.states == thorough.states
-    for known in (
-        *("leaders", "committed", "committed_in", "places", "compared", "highest", "acknowledged"),
-    ):
+    for known in ("leaders", "committed", "committed_in", "places", "compared", "highest"):
         assert getattr(swift.known, known) == getattr(thorough.known, known), known
+    if name == "nothing":  # a violated guarantee stops the full rules before they record these
+        assert swift.known.acknowledged == thorough.known.acknowledged
 
 
 @pytest.mark.moderate

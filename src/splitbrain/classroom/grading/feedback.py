@@ -85,6 +85,11 @@ _REQUIREMENTS: Mapping[str, Mapping[str, str]] = {
         "committed entries are on a majority": (
             "a leader advances commit_index only to an entry that a majority holds (§5.3)"
         ),
+        "acknowledged entries are durable": "a restart keeps every entry that a leader counted on",
+        "match_index_is_replicated": (
+            "on a leader, match_index[peer] is an index up to which the peer's log equals the "
+            "leader's"
+        ),
         "equal logs give equal states": "machine is the state after last_applied, on every server",
     },
 }

@@ -55,6 +55,8 @@ ROW_FIELDS = (
         "properties",
         "methods",
         "deaths",
+        "excepted",
+        "broken_rules",
         "ignored",
         "compacted",
         "stuck_follower",

@@ -1,0 +1,1 @@
+"""Changes to the bundled protocols whose safety is known, for measuring what the reports say."""

@@ -1,0 +1,106 @@
+"""The notes that tell a broken guarantee of Raft from a mere departure from standard Raft.
+
+Suppose that a user lets two of five servers commit. ``replicated-log`` fails at the first commit,
+whether the change is safe or loses data. It goes on checking, and the note says which it saw.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from typing import TYPE_CHECKING, Any
+
+from splitbrain._runtime.text import pluralize
+
+if TYPE_CHECKING:
+    from splitbrain.scenarios.runs.result import RunResult
+
+_CHECK = "replicated-log"
+
+
+def broken_rule_fields(run: RunResult) -> dict[str, Any]:
+    """Return the fields of a run's row that `BrokenRules` reads."""
+    monitor: Any = run.attached.get(_CHECK)
+    if run.error is not None or not hasattr(monitor, "consequences"):
+        return {}
+    fields: dict[str, Any] = {}
+    if monitor.excepted:
+        fields["excepted"] = list(monitor.excepted)
+    violated = {name for name, result in run.checks if result.verdict == "violated"}
+    if _CHECK in violated and (consequences := monitor.consequences()) is not None:
+        fields["broken_rules"] = {
+            "rules": list(consequences.rules),
+            "guarantee": consequences.guarantee,
+            "can_except": consequences.can_except and violated == {_CHECK},
+        }
+    return fields
+
+
+def broken_rule_notes(run: RunResult) -> list[str]:
+    """Say whether a guarantee broke after a rule that is none, or what a pass has left out."""
+    return BrokenRules([{"verdict": run.verdict.verdict, **broken_rule_fields(run)}]).notes()
+
+
+class BrokenRules:
+    """What followed in the runs whose first violation of ``replicated-log`` was of no guarantee."""
+
+    def __init__(self, rows: Iterable[Mapping[str, Any]] = ()) -> None:
+        self._excepted: set[str] = set()
+        self._rules: set[str] = set()
+        self._runs = 0
+        self._harmed_runs = 0
+        self._first_harmed: Mapping[str, Any] | None = None
+        self._has_failure = False
+        self._can_except = True  # whether `except` would remove every failure
+        for row in rows:
+            self.add(row)
+
+    def add(self, row: Mapping[str, Any]) -> None:
+        """Add a run. A single run's row needs no ``seed``."""
+        self._excepted.update(row.get("excepted", ()))
+        if row["verdict"] in ("ok", "unknown"):
+            return
+        self._has_failure = True
+        broken = row.get("broken_rules")
+        if broken is None:
+            self._can_except = False
+            return
+        self._runs += 1
+        self._rules.update(broken["rules"])
+        self._can_except &= broken["can_except"]
+        if broken["guarantee"]:
+            self._harmed_runs += 1
+            self._first_harmed = self._first_harmed or row
+
+    def notes(self) -> list[str]:
+        """Return one note, or none."""
+        if self._first_harmed is not None:
+            return [self._describe_harm(self._first_harmed)]
+        if self._runs:
+            return [self._describe_departure()]
+        if self._excepted and not self._has_failure:
+            names = ", ".join(f'"{name}"' for name in sorted(self._excepted))
+            return [f"{_CHECK} did not check {names}, which the scenario lists under `except`"]
+        return []
+
+    def _describe_harm(self, row: Mapping[str, Any]) -> str:
+        guarantee = row["broken_rules"]["guarantee"]
+        if "seed" not in row:
+            return f"the run also violates a guarantee of Raft, {guarantee}"
+        return (
+            f"of {pluralize(self._runs, 'run')} that broke a rule of standard Raft, "
+            f"{self._harmed_runs:,} also violated a guarantee; in seed {row['seed']}, {guarantee}"
+        )
+
+    def _describe_departure(self) -> str:
+        runs = pluralize(self._runs, "run") if self._runs > 1 else "the run"
+        note = (
+            f"{runs} broke a rule of standard Raft, but no guarantee of {_CHECK}. Most runs of "
+            "real bugs look the same, because the harm needs rarer faults"
+        )
+        if not self._can_except:
+            return note
+        names = ", ".join(sorted(self._excepted | self._rules))
+        return (
+            f"{note}. If you can argue that your change is safe, fuzz it with this entry in "
+            f"`checks`:\n{_CHECK}: {{except: [{names}]}}"
+        )
