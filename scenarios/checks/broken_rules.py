@@ -30,7 +30,8 @@ def broken_rule_fields(run: RunResult) -> dict[str, Any]:
         fields["broken_rules"] = {
             "rules": list(consequences.rules),
             "guarantee": consequences.guarantee,
-            "can_except": consequences.can_except and violated == {_CHECK},
+            "disjoint_quorums": consequences.has_disjoint_quorums,
+            "is_only_failure": violated == {_CHECK},
         }
     return fields
 
@@ -50,6 +51,7 @@ class BrokenRules:
         self._harmed_runs = 0
         self._first_harmed: Mapping[str, Any] | None = None
         self._has_failure = False
+        self._has_disjoint_quorums = False
         self._can_except = True  # whether `except` would remove every failure
         for row in rows:
             self.add(row)
@@ -66,7 +68,8 @@ class BrokenRules:
             return
         self._runs += 1
         self._rules.update(broken["rules"])
-        self._can_except &= broken["can_except"]
+        self._can_except &= broken["is_only_failure"]
+        self._has_disjoint_quorums |= broken["disjoint_quorums"]
         if broken["guarantee"]:
             self._harmed_runs += 1
             self._first_harmed = self._first_harmed or row
@@ -93,6 +96,11 @@ class BrokenRules:
 
     def _describe_departure(self) -> str:
         runs = pluralize(self._runs, "run") if self._runs > 1 else "the run"
+        if self._has_disjoint_quorums:
+            return (
+                f"no guarantee of {_CHECK} broke in {runs}, but the protocol is unsafe: with other "
+                "faults, quorums that do not intersect lose a committed entry or elect two leaders"
+            )
         note = (
             f"{runs} broke a rule of standard Raft, but no guarantee of {_CHECK}. Most runs of "
             "real bugs look the same, because the harm needs rarer faults"

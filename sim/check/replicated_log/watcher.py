@@ -107,12 +107,12 @@ class Consequences(NamedTuple):
     Attributes:
         rules: The names of the rules that failed, other than guarantees.
         guarantee: The first violation of a guarantee, in words, or "" if there was none.
-        can_except: Whether ``except`` accepts all of ``rules``.
+        has_disjoint_quorums: Whether ``rules`` include `QUORUMS_INTERSECT`.
     """
 
     rules: tuple[str, ...]
     guarantee: str
-    can_except: bool
+    has_disjoint_quorums: bool
 
 
 class ReplicatedLogInvariants:
@@ -230,7 +230,7 @@ class ReplicatedLogInvariants:
         guarantee = ""
         if later is not None:
             guarantee = f"{later.rule}: at {format_duration(later.time_us)}, {later.detail}"
-        return Consequences(tuple(sorted(failed)), guarantee, QUORUMS_INTERSECT.name not in failed)
+        return Consequences(tuple(sorted(failed)), guarantee, QUORUMS_INTERSECT.name in failed)
 
     def _run_rules(self, node: Node, now: Values, selected: tuple[Rule, ...], event: int) -> None:
         if self._has_stopped:

@@ -179,7 +179,7 @@ def test_disjoint_quorums_are_a_violation_although_no_entry_is_lost():
     keys = {"excepted": [COMMIT_MAJORITY], "traffic": traffic}
     result = run(CARELESS, *faults, **keys)
     assert result.verdict.rule == "quorums intersect"
-    assert "no guarantee" in note_of(result) and "except" not in note_of(result)
+    assert "is unsafe" in note_of(result) and "except" not in note_of(result)
     assert run(Flexible, *faults, **keys).passed
 
 

@@ -15,8 +15,8 @@ A row is one line of ``seeds.jsonl``, with these keys::
                              ran, and otherwise why it cannot run, or "" if it could have
     excepted                 the rules that ``replicated-log`` left out, if any
     broken_rules             if it first failed by a rule that is no guarantee: all such rules that
-                             failed, the guarantee that broke later or "", and whether to offer
-                             ``except`` (can_except)
+                             failed, the guarantee that broke later or "", and the flags
+                             disjoint_quorums and is_only_failure
     deaths                   what the first thread and the first one-shot client died of, if any
     compacted                true if ``raft-logs`` held by assuming that a log has a snapshot
     stuck_follower           the note of a check of logs that held only because it has no bound
