@@ -47,6 +47,8 @@ def recovery_notes(
     has_finding = any(name == recovers.NAME and result != "ok" for name, result in run.checks)
     if has_finding or run.verdict.verdict == "violated":
         return ()
+    if run.probe_summary:  # it says more than the run's own calls can
+        return _notes_on_late_transactions(run, has_final_outage)
     notes = _notes_on_calls(run) if recovers.is_enabled(run.scenario) else ()
     if notes and recovers.recovery_of(run) is not None:
         return notes
@@ -56,6 +58,17 @@ def recovery_notes(
         why = recovers.why_not_checked(run)
         return (f"service under the faults that last was not checked, because {why}",)
     return notes
+
+
+def _notes_on_late_transactions(
+    run: RunResult, has_final_outage: Callable[[RunResult], bool]
+) -> tuple[str, ...]:
+    if run.passed and has_final_outage(run):
+        return (f"an outage lasts until the end of the run, but {run.probe_summary}",)
+    if _lacks_late_success(run):
+        return (f"no transaction succeeded after the last fault, but {run.probe_summary}",)
+    is_as_expected = run.is_recovery_probed and not lasting_records(run)
+    return () if is_as_expected else (run.probe_summary,)
 
 
 def _why_outage_is_allowed(run: RunResult) -> str:
@@ -101,8 +114,12 @@ def _notes_on_calls(run: RunResult) -> tuple[str, ...]:
 
 def is_recovery_untested(run: RunResult) -> bool:
     """Return whether a run's notes on recovery say only that it was not tested."""
+    return bool(run.recovery_notes) and not run.probe_summary and _lacks_late_success(run)
+
+
+def _lacks_late_success(run: RunResult) -> bool:
     since_us = _last_disturbance_us(run)
-    if not run.recovery_notes or since_us is None:
+    if since_us is None:
         return False
     return not any(map(has_succeeded, _unfinished_at(operations_of(run), since_us)))
 

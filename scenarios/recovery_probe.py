@@ -68,6 +68,7 @@ class Simulation(Protocol):
 
     def finish_startup(self) -> None: ...
     def stop_faults_and_invariants(self) -> None: ...
+    def end_background_faults(self) -> None: ...
     def result(self) -> RunResult: ...
 
 
@@ -276,7 +277,9 @@ class RecoveryProbe:
             is_recorded = not self._is_for_relapse and self._recovery.is_stalled(
                 first, with_pending=True
             )
-            copy = self.repeat(execute, bare=None if is_recorded else _bare(first.scenario))
+            copy = self.repeat(
+                execute, bare=None if is_recorded else without_checks(first.scenario)
+            )
         if copy.verdict.verdict != "violated":
             first.is_recovery_probed |= copy.is_recovery_probed
             if not self._is_for_relapse:
@@ -434,13 +437,14 @@ def _copy_of_process(live: Any) -> Any:
     return process
 
 
-def _bare(scenario: Scenario) -> Scenario:
+def without_checks(scenario: Scenario) -> Scenario:
+    """Return a scenario with the same events, whose runs evaluate nothing."""
     return replace(scenario, checks=(), metrics=(), sometimes={})
 
 
 def without_faults(run: RunResult) -> tuple[Scenario, Plan]:
     """Return a run's scenario without checks, and only its background faults."""
-    bare = _bare(run.scenario)
+    bare = without_checks(run.scenario)
     if any(usage.is_injected and not usage.is_repetition for usage in run.usage):
         bare = replace(bare, simpy=())
     return bare, Plan(tuple(fault for fault in run.initial_plan if fault.is_background))

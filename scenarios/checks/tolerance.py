@@ -24,6 +24,7 @@ from splitbrain.scenarios.checks.service_limits import (
     raft_options,
 )
 from splitbrain.scenarios.model import AUTO, Scenario
+from splitbrain.scenarios.process.profiles import profile_of_kinds
 from splitbrain.scenarios.process.registry import resolve
 from splitbrain.sim.validation import unknown_name_error
 
@@ -69,9 +70,22 @@ def with_parameters(scenario: Scenario, added: Mapping[str, Any]) -> Scenario:
 
 
 def listed_tolerance(scenario: Scenario) -> str:
-    """Return the value of ``tolerates`` that is in effect, which may be ``auto``."""
+    """Return what a majority must tolerate, which may be ``auto``."""
+    if demands_commits(scenario):
+        return NONE
     tolerance: str = parameters_of(scenario).get("tolerates", NONE)
     return NONE if tolerance == AUTO and not scenario.release.demands_service else tolerance
+
+
+def demands_commits(scenario: Scenario) -> bool:
+    """Return whether two-phase commit, which needs no majority, has ``tolerates: auto``.
+
+    `splitbrain.scenarios.transaction_probe` checks what that means.
+    """
+    if parameters_of(scenario).get("tolerates") != AUTO or not scenario.release.demands_service:
+        return False
+    profile = profile_of_kinds(scenario.kinds)
+    return profile is not None and profile.registered == "two-phase-commit"
 
 
 def tolerance_of(run: RunResult) -> str:
@@ -133,7 +147,7 @@ def find_core(run: RunResult, damage: Damage) -> Core | Exemption:
     scenario, tolerance = run.scenario, tolerance_of(run)
     parameters = parameters_of(scenario)
     if tolerance == NONE:
-        return Exemption("`tolerates: auto` knows only what Raft tolerates")
+        return Exemption("`tolerates: auto` knows only Raft and two-phase commit")
     if why := parameters.get(EXCUSE) or next(exclusions(run), ""):
         return Exemption(why)
     core = _reachable_majority(scenario, damage, tolerance)

@@ -10,7 +10,7 @@ from splitbrain.scenarios.completion.guarantees import (
     Guarantee,
     first_reason,
 )
-from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.model import AUTO, Scenario
 
 
 def commit_guarantees(scenario: Scenario, node: Any, conditions: Conditions) -> Iterator[Guarantee]:
@@ -24,3 +24,6 @@ def commit_guarantees(scenario: Scenario, node: Any, conditions: Conditions) -> 
     has_reads = any(item.arguments.get("read") for item in scenario.workload)
     no_reads = "" if has_reads else "no transaction reads anything"
     yield Guarantee("atomic-transactions", unless=conditions.byzantine or no_reads)
+    # Each run decides from its own faults which transactions must still commit.
+    if scenario.release.demands_service and not conditions.byzantine:
+        yield Guarantee("recovers", options={"tolerates": AUTO})

@@ -37,7 +37,7 @@ def transaction_workload(scenario: Scenario, conditions: Conditions) -> list[Raw
     if not scenario.release.fits_activity_to_faults:
         return _workload_of_0_9(scenario, conditions)
     coordinator = scenario.nodes[0]
-    participants = _participants(scenario, MAX_PARTICIPANTS)
+    participants = _participants(scenario, _shards(scenario), MAX_PARTICIPANTS)
     bound_us = longest_bound_us(scenario, conditions)
     # The last transaction gets a time bound to be decided. If the run is too short for that, it
     # gets half of the time that follows the faults.
@@ -60,7 +60,7 @@ def transaction_workload(scenario: Scenario, conditions: Conditions) -> list[Raw
 def transaction_notes(scenario: Scenario) -> Iterator[str]:
     """Say what a scenario with the assumed transactions leaves untested."""
     count = len(scenario.workload[0].arguments["read"])
-    if (idle := len(scenario.nodes) - 1 - count) > 0:
+    if (idle := len(_shards(scenario)) - count) > 0:
         yield (
             f"the assumed transactions have {count} participants, which is their limit, so "
             f"{pluralize(idle, 'node')} will stay idle. To use more, write a `workload`"
@@ -72,13 +72,18 @@ def transaction_notes(scenario: Scenario) -> Iterator[str]:
         )
 
 
-def _participants(scenario: Scenario, limit: int) -> list[NodeId]:
-    """Return all nodes but the first, or in a large cluster above all those that faults name."""
+def _shards(scenario: Scenario) -> Sequence[NodeId]:
+    """Return the nodes of the parameter ``shards``, or else all but the coordinator."""
     coordinator, *others = scenario.nodes
+    return scenario.maker()(coordinator).shards or others
+
+
+def _participants(scenario: Scenario, shards: Sequence[NodeId], limit: int) -> list[NodeId]:
+    """Return up to ``limit`` shards, and prefer those that the faults name."""
     targets = (target for fault in scenario.faults for target in getattr(fault, "targets", ()))
     named = {target.name for target in targets}
-    chosen = set(sorted(others, key=lambda node: node not in named)[:limit])
-    return [node for node in others if node in chosen] or [coordinator]
+    chosen = set(sorted(shards, key=lambda node: node not in named)[:limit])
+    return [node for node in shards if node in chosen] or [scenario.nodes[0]]
 
 
 def _series(first_us: int, last_us: int, times: int) -> Raw:
@@ -131,7 +136,7 @@ def _contending(participants: Sequence[NodeId], last_us: int) -> list[Raw]:
 
 def _workload_of_0_9(scenario: Scenario, conditions: Conditions) -> list[Raw]:
     """Return transactions that all write the same keys, until the faults or half the run end."""
-    participants = _participants(scenario, _MAX_PARTICIPANTS_IN_0_9)
+    participants = _participants(scenario, scenario.nodes[1:], _MAX_PARTICIPANTS_IN_0_9)
     call = _increment(scenario.nodes[0], participants, "x")
     busy_us = min(max(conditions.faults_end_us, scenario.duration_us // 2), scenario.duration_us)
     min_every_us = 8 * conditions.network.slowest_us

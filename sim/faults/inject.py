@@ -61,6 +61,7 @@ class Injector:
             self.node_effects.fault_starters_by_type() | self._network.fault_starters_by_type()
         )
         self._ranks = len(plan)  # number of faults scheduled so far, including replaced ones
+        self._background_undos: list[Undo] = []
         self.triggers = TriggerMonitor(cluster, self.resolve_targets)
         self._prepare_cluster_for_plan(plan)
         cluster.startup.when_complete(self._schedule_plan)
@@ -229,6 +230,16 @@ class Injector:
         until = usage.fault_with_actual_times.until_us
         if until is not None:
             self.cluster.engine.call_at_with_key(until, key, self._end_fault, (usage, undo))
+        elif usage.fault_with_actual_times.is_background:
+            self._background_undos.append(undo)
+
+    def lift_background_faults(self) -> None:
+        """Lift the losses, delays and drifts that have no end, for the extension of a run.
+
+        They belong to the scenario's conditions, so neither the plan nor the trace records this.
+        """
+        while self._background_undos:
+            self._background_undos.pop()(-1)
 
     def _end_fault(self, ending: tuple[Usage, Undo]) -> None:
         usage, undo = ending

@@ -48,6 +48,11 @@ def test_transactions_use_every_node_up_to_the_limit(nodes, participants):
     assert ("7 nodes will stay idle" in report_of(scenario)) == (nodes == 40)
 
 
+def test_transactions_use_the_listed_shards():
+    scenario = sb.load({**COMMIT, "parameters": {"shards": ["n1", "n4"]}})
+    assert scenario.workload[-1].arguments["read"] == ("n1/x", "n4/x")
+
+
 def test_node_that_a_fault_names_participates_beyond_the_limit():
     scenario = sb.load({**COMMIT, "nodes": 40, "faults": [{"at": "1s", "crash": "n40"}]})
     assert "n40/x" in scenario.workload[-1].arguments["add"]

@@ -55,7 +55,7 @@ def problems_of(raw):
         ("phi-accrual", ["eventually-perfect"]),
         ("gossip", ["delivered-to-all"]),
         ("raft", ["replicated-log", "linearizable", "eventual-leader", "recovers"]),
-        ("2pc", ["atomic-commit", "atomic-transactions"]),
+        ("2pc", ["atomic-commit", "atomic-transactions", "recovers"]),
     ],
 )
 def test_protocol_faults_and_auto_checks_suffice(protocol, checks):
@@ -237,8 +237,13 @@ ELECTION_SAFETY = ["replicated-log", "linearizable", "recovers"]
             ["replicated-log", "recovers"],
             "clocks",
         ),
-        ("2pc", {"link": {"loss": "5%"}}, ["atomic-commit", "atomic-transactions"], "lost"),
-        ("2pc", {"workload": [WRITE]}, ["atomic-commit"], "reads"),
+        (
+            "2pc",
+            {"link": {"loss": "5%"}},
+            ["atomic-commit", "atomic-transactions", "recovers"],
+            "lost",
+        ),
+        ("2pc", {"workload": [WRITE]}, ["atomic-commit", "recovers"], "reads"),
         ("2pc", {"nemesis": {"kinds": ["twin"]}}, [], "twin"),
     ],
 )

@@ -1,0 +1,128 @@
+"""Decides which transactions two-phase commit must still be able to commit after a run.
+
+A transaction needs its coordinator and its participants, and no other node. So under
+``recovers: {tolerates: auto}``, every key that the run has used must be writable again if its shard
+is up. Two outcomes stay correct: an abort for a participant that is down or cut off, and a key that
+stays locked because its shard is in doubt and cannot reach the coordinator.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from typing import Any, NamedTuple
+
+from splitbrain.protocols.commit.transactions import Transact, shard_of
+from splitbrain.protocols.values import Map, NodeId
+from splitbrain.scenarios.checks.connectivity import Damage, lasting_records
+from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.sim.cluster import Cluster
+from splitbrain.sim.faults.faults import Restart
+from splitbrain.sim.node_lists import format_nodes
+from splitbrain.sim.units import format_duration
+
+
+def exclusions(run: RunResult, latest_us: int) -> Iterator[str]:
+    """Yield the reasons for which a correct protocol may still abort at ``latest_us``."""
+    scenario = run.scenario
+    if scenario.simpy or scenario.traffic is not None:
+        yield "`simpy` or `traffic` may go on invoking operations"
+    # A coordinator resends its decisions for ever to a participant that stays away.
+    has_bandwidth = any(link.bandwidth_bps for link in scenario.topology.configured_links())
+    if scenario.service is not None or scenario.inbox is not None or has_bandwidth:
+        yield "with `service`, `inbox` or `bandwidth`, the nodes may stay overloaded"
+
+    lasting = {record.index for record in lasting_records(run)}
+    for record in run.fault_records:
+        fault = record.fault
+        name = f"the {fault.noun} at {format_duration(record.began_us)}"
+        changes_options = isinstance(fault, Restart) and fault.parameters is not None
+        if changes_options or fault.acts_at_restart or fault.affects == "identity":
+            yield f"{name} may have changed a node for good"
+        is_over = record.over_us is not None and record.over_us <= latest_us
+        if not is_over and record.index not in lasting:
+            yield f"{name} is not over when the run ends"
+
+
+class Demand(NamedTuple):
+    """Keys on which a transaction of one coordinator must commit, unless they are blocked."""
+
+    coordinator: NodeId
+    keys: tuple[str, ...]
+
+
+class OwedTransactions:
+    """The keys that a run's transactions have used, and what its lasting faults excuse."""
+
+    def __init__(self, run: RunResult) -> None:
+        self._cluster: Cluster = run.cluster
+        self._damage = Damage.at(run, run.end_us, lasting_records(run))
+        self._last_written: dict[str, Any] = {}
+        self._out_of_reach: set[NodeId] = set()  # the nodes that some transaction needed
+        self._blocked: set[NodeId] = set()
+        demands: list[Demand] = []
+        for record in run.history:
+            if isinstance(record.call, Transact):
+                self._last_written.update(record.call.write.items())
+                demands += self._demands_of(record.node, record.call)
+        self.demands = list(dict.fromkeys(demands))
+
+    def _demands_of(self, node: NodeId, call: Transact) -> list[Demand]:
+        keys_by_coordinator: dict[NodeId, list[str]] = {}
+        for key in sorted({*call.read, *call.write, *call.add}):
+            if coordinator := self._choose_coordinator(node, key):
+                keys_by_coordinator.setdefault(coordinator, []).append(key)
+        return [Demand(name, tuple(keys)) for name, keys in keys_by_coordinator.items()]
+
+    def _choose_coordinator(self, original: NodeId, key: str) -> NodeId | None:
+        """Return the node that has used a key or, if that cannot reach it, the key's shard."""
+        shard = self._shard_of(key, original)
+        if self._are_linked(original, shard):
+            return original
+        if not self._is_running(shard):
+            self._out_of_reach.add(shard)
+            return None
+        self._out_of_reach.add(shard if self._is_running(original) else original)
+        return shard
+
+    def _shard_of(self, key: str, coordinator: NodeId) -> NodeId:
+        process = self._cluster.nodes[coordinator].process
+        return shard_of(key, process.shards or process.members)
+
+    def _is_running(self, node: NodeId) -> bool:
+        return node not in self._damage.stopped and node not in self._damage.unsteady
+
+    def _are_linked(self, a: NodeId, b: NodeId) -> bool:
+        are_running = self._is_running(a) and self._is_running(b)
+        return are_running and (a == b or self._damage.are_linked(a, b))
+
+    def transaction_for(self, demand: Demand) -> Transact | None:
+        """Return a transaction on the keys that are not blocked now, or None if all are.
+
+        It takes the write lock of each key, which any leaked lock conflicts with. So that a correct
+        participant has no other reason to vote no, it repeats the run's last write, or adds zero.
+        """
+        shards = {self._shard_of(key, demand.coordinator) for key in demand.keys}
+        blocked = set(self._blocked_keys(shards))
+        keys = [key for key in demand.keys if key not in blocked]
+        if not keys:
+            return None
+        write = {key: self._last_written[key] for key in keys if key in self._last_written}
+        return Transact(write=Map(write), add=Map({key: 0 for key in keys if key not in write}))
+
+    def _blocked_keys(self, shards: Iterable[NodeId]) -> Iterator[str]:
+        """Yield the keys of the transactions in doubt whose coordinator is out of reach."""
+        for shard in shards:
+            for prepared in self._cluster.nodes[shard].process.prepared.values():
+                if not self._are_linked(shard, prepared.coordinator):
+                    self._blocked.add(shard)
+                    yield from prepared.read
+                    yield from (key for key, _ in prepared.writes)
+
+    def describe_excused(self) -> str:
+        """Say which transactions need not commit, or return "" if all must."""
+        if not self._out_of_reach:
+            return ""
+        text = f"no service is owed to a transaction that needs {format_nodes(self._out_of_reach)}"
+        if self._blocked:
+            text += f", or a key that is locked in doubt at {format_nodes(self._blocked)}"
+        return text
