@@ -117,7 +117,6 @@ QUORUMS_INTERSECT = Rule(
     check=_check_quorums_intersect,
     needs=("members",),
     premise=on.ELECTIONS_AFTER_COMMIT,
-    text="any servers that suffice to elect a leader include one of any that suffice to commit or "
-    "to elect another",
+    text="a quorum that elects a leader intersects every other quorum that commits or elects",
 )
 """Checked only if one of the `MAJORITY_RULES`, which together imply it, is excepted."""
