@@ -60,6 +60,17 @@ def test_many_faults_keep_their_rows():
     assert row_labels(figure.axes[1]) == [f"fault {letter}" for letter in "ABCDE"]
 
 
+def test_a_fault_whose_band_overlaps_another_is_named_with_its_end():
+    loss = {"at": "1s", "until": "4s", "link": "all", "loss": "10%"}
+    for pause_at, name in (
+        ("2s", "all messages: 10% lost, until 4s"),
+        ("4s", "all messages: 10% lost"),
+    ):
+        faults = [loss, {"at": pause_at, "for": "3s", "pause": "n2"}]
+        run = sb.run({"protocol": "gossip", "faults": faults, "checks": "auto"})
+        assert name in all_texts(default_figure(run))
+
+
 def test_the_loss_of_the_majority_is_named(crashes):
     assert view(crashes).details().lost_majorities == [(1_100_000, 2 * SECOND)]
     assert "no majority for 900ms" in all_texts(default_figure(crashes))

@@ -111,6 +111,11 @@ def test_instants_are_counted_alike_by_the_timeline_the_metric_and_both_plots():
     assert sum(len(one.get_segments()) for one in ticks) == 2
 
 
+def test_a_callers_figure_has_a_row_for_each_pair_with_only_an_instant():
+    (rows,) = sb.figure(sb.run(TIES, nodes=5)).axes
+    assert sum("suspects" in label for label in row_labels(rows)) == 5 * 4
+
+
 def test_a_monitor_that_resumes_is_not_said_to_get_a_heartbeat_just_in_time():
     run = sb.run(TIES, faults=[{"at": "2s", "for": "5s", "pause": "n1"}])
     assert "wrongly" in str(run.timeline) and "just as" not in str(run.timeline)

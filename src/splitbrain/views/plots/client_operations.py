@@ -149,6 +149,8 @@ def draw_latencies(axes: Axes, run: RunView, out: Unavailability, *, letters: bo
         axes.margins(y=0.08)
         low, high = axes.get_ylim()
         label_log_axis(axes.yaxis, (1, 2, 5) if high < 40 * low else (1,))
+        if run.is_fitted:  # they take long to draw, and are a blur on so low a panel
+            axes.set_yticks([], minor=True)
     _legend(axes, shaded=bool(out.windows), above=1.05 if letters else 1.0)
 
 

@@ -95,14 +95,15 @@ def _draw_table(
         for column, index in enumerate(indexes):
             if (term := log.get(index)) is None:
                 continue
+            # A cell lies within the panel, so the layout need not take the time to measure it.
             is_lost = logs is found.before and (node, index, term) in found.overwritten
             corner = left + column * width, 1 - (row + _HEADER_ROWS + 0.92) * height
             cell = Rectangle(corner, width, 0.84 * height, transform=axes.transAxes, clip_on=False)
-            cell.set(facecolor=colours[term], edgecolor=ink(), lw=0.4)
+            cell.set(facecolor=colours[term], edgecolor=ink(), lw=0.4, in_layout=False)
             if is_lost:
                 cell.set(edgecolor=VIOLATION_COLOUR, lw=1.6, zorder=2)
             axes.add_artist(cell)
-            write(str(term), column + 0.5, row, color="black")
+            write(str(term), column + 0.5, row, color="black", in_layout=False)
         if log and min(log) > first + 2:  # there is room for the word
             write("in a snapshot", 0, row, ha="left", fontsize=6)
         if log and max(log) < first:

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from splitbrain.sim.units import format_duration
 from splitbrain.views.plots.canvas import font_scale, ink
-from splitbrain.views.plots.single_run_results import RunView
+from splitbrain.views.plots.single_run_results import FaultSpan, RunView
 from splitbrain.views.plots.style import Panel, annotate, seconds, text_magnification
 from splitbrain.views.plots.swimlanes import fault_panel, names_faults_in_place, visible_faults
 
@@ -50,17 +51,32 @@ def with_faults(run: RunView, panels: Sequence[Panel], rows_at: int = 1) -> list
 def _place_names(run: RunView, magnification: float) -> list[_Name]:
     names: list[_Name] = []
     # From right to left, so that a label rises above the later ones, and no pointer crosses them.
-    for _, fault, _ in reversed([*visible_faults(run)]):
+    faults = [fault for _, fault, _ in visible_faults(run)]
+    for fault in reversed(faults):
+        text = _word(fault, faults)
         at_us = max(fault.start_us, run.begin_us)
         at = (at_us - run.begin_us) / (run.end_us - run.begin_us)
-        width = (len(fault.text) + 2) * _CHAR_WIDTH * magnification
+        width = (len(text) + 2) * _CHAR_WIDTH * magnification
         ends_at_fault = at + width > 1 and at > 0.5
         left, right = (at - width, at) if ends_at_fault else (at, at + width)
         below = [one.line for one in names if left < one.right and one.left < right]
         line = max(below, default=-1) + 1
         begins_in_window = at_us == fault.start_us
-        names.append(_Name(fault.text, at_us, left, right, line, ends_at_fault, begins_in_window))
+        names.append(_Name(text, at_us, left, right, line, ends_at_fault, begins_in_window))
     return names
+
+
+def _word(fault: FaultSpan, faults: Sequence[FaultSpan]) -> str:
+    """Add the end to a fault's name if its band overlaps another, and could be mistaken for it."""
+    end_us = fault.end_us
+    if end_us is None or not fault.lasts:
+        return fault.text
+    overlaps = any(
+        other.start_us < end_us and fault.start_us < other.end_us
+        for other in faults
+        if other is not fault and other.end_us is not None
+    )
+    return f"{fault.text}, until {format_duration(end_us)}" if overlaps else fault.text
 
 
 def _height_of(names: Sequence[_Name]) -> float:

@@ -75,7 +75,7 @@ def until_last_news(run: RunView) -> RunView:
     end_us = last_us + max(1, last_us // 6)
     if last_us == 0 or end_us > 0.9 * run.end_us:
         return run
-    note = f"no node learns anything in the rest of the run, which lasts {duration(run.end_us)}"
+    note = f"the run lasts {duration(run.end_us)}, but no further node is reached"
     return replace(run.within((0, end_us)), note=note)
 
 

@@ -125,9 +125,12 @@ def _other_suspicions(
     chosen: Sequence[Pair], visible: dict[Key, list[ShownSuspicion]]
 ) -> list[Key]:
     """Return the suspicions in the window that ``chosen`` omits; none if there are too many."""
-    if len(visible) > MAX_SUSPICION_LANES:
+    lasting = [key for key, own in visible.items() if any(one.span[0] < one.span[1] for one in own)]
+    if len(lasting) > MAX_SUSPICION_LANES:
         return []
-    return [key for key in visible if key[1:] not in chosen]
+    # Rows that have only instants must not displace the others.
+    keys = list(visible) if len(visible) <= 2 * MAX_SUSPICION_LANES else lasting
+    return [key for key in keys if key[1:] not in chosen]
 
 
 def _describe_selection(
