@@ -41,7 +41,7 @@ if TYPE_CHECKING:
 DOUBT_COLOUR = COLOURS[1]
 _DECISIONS = {"commit": ("o", COLOURS[2]), "abort": ("X", VIOLATION_COLOUR)}
 _CHAR_WIDTH = 0.0095  # width of a character, as a fraction of the axis
-_MAX_MARKED = 40
+_MAX_MARKED = 64
 """With more transactions, markers would hide each other, so a default plot draws ticks."""
 
 
