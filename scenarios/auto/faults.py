@@ -18,11 +18,13 @@ from splitbrain.scenarios.auto.pilot import Pilot
 from splitbrain.scenarios.auto.sampling import Sampler
 from splitbrain.scenarios.auto.timeline import Timeline
 from splitbrain.sim.faults.faults import (
+    ALL_MESSAGES,
     Crash,
     CrashLoop,
     Fault,
     Hold,
     Link,
+    OneMessage,
     Partition,
     Pause,
     Restart,
@@ -36,9 +38,10 @@ from splitbrain.sim.faults.targets import ALL
 # The shares of the seeds that have each variation.
 _SHARE_NOISY = 0.3  # all links are degraded throughout the faults
 _SHARE_LATE_DUPLICATES = 0.25
+_SHARE_REPLAYS = 1 / 3  # of the seeds without late duplicates, and so a quarter of all
 _SHARE_SUCCESSIONS = 0.25
 _SHARE_PAUSED = 0.4  # of the seeds with successions
-_MAX_RESTARTS = 16  # during late duplicates
+_MAX_RESTARTS = 16  # during late duplicates or replays
 _MIN_FAULTS = 4
 _FOREVER = 2**63
 
@@ -64,6 +67,13 @@ def can_depose_successors(model: FaultModel, pilot: Pilot) -> bool:
     """Return whether the system replaces its leader, and may have it cut off from a majority."""
     has_successors = bool(pilot.leader_role) and not pilot.is_leader_fixed
     return has_successors and "split" in possible_kinds(model, has_clients=False)
+
+
+def allows_replays(model: FaultModel) -> bool:
+    """Return whether a copy of a message may arrive arbitrarily late, after later messages."""
+    assumptions = model.assumptions
+    may_repeat = model.is_asynchronous and assumptions.duplicates and not assumptions.fifo
+    return may_repeat and len(model.crashes) > 1
 
 
 @dataclass(slots=True)
@@ -183,9 +193,31 @@ class FaultPlanner:
         if "restart" in possible_kinds(self.model, has_clients=False) and draw.chance():
             least_us = (until_us - at_us) / _MAX_RESTARTS
             up_us = draw.time(max(least_us, late_us * draw.log_uniform(0.1, 1)))
-            for restart_us in range(at_us + up_us, until_us, up_us):
-                self._faults += self._crash(restart_us, restart_us + 1)
+            self._add_restarts(at_us, until_us, up_us)
         return [replace(fault, optional=True) for fault in self._faults[first:]]
+
+    def plan_replays(self, draw: Sampler) -> list[Fault]:
+        """For some seeds, draw a replay of old messages and perhaps restarts, after `plan`.
+
+        A restart matters to a node that numbers its requests from the start again.
+        """
+        self.draw = draw
+        at_us, until_us = self.line.start_us, self.line.heal_us
+        if not (allows_replays(self.model) and at_us < until_us and draw.chance(_SHARE_REPLAYS)):
+            return []
+        first = len(self._faults)
+        all_messages: dict[str, Any] = {"src": (ALL,), "dst": (ALL,), "times": ALL_MESSAGES}
+        self._faults.append(
+            OneMessage(at_us=at_us, until_us=until_us, does="replay", **all_messages)
+        )
+        if "restart" in possible_kinds(self.model, has_clients=False) and draw.chance():
+            up_us = draw.time(max((until_us - at_us) / _MAX_RESTARTS, self._scaled(1, 4)))
+            self._add_restarts(at_us, until_us, up_us)
+        return [replace(fault, optional=True) for fault in self._faults[first:]]
+
+    def _add_restarts(self, at_us: int, until_us: int, every_us: int) -> None:
+        for restart_us in range(at_us + every_us, until_us, every_us):
+            self._faults += self._crash(restart_us, restart_us + 1)
 
     @property
     def _nodes(self) -> list[NodeId]:

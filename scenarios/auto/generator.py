@@ -10,7 +10,12 @@ from typing import Any
 
 from splitbrain.scenarios.auto.easy_cases import is_fault_free, with_quiet_stretch
 from splitbrain.scenarios.auto.fault_model import FaultModel, fault_model
-from splitbrain.scenarios.auto.faults import FaultPlanner, can_depose_successors, possible_kinds
+from splitbrain.scenarios.auto.faults import (
+    FaultPlanner,
+    allows_replays,
+    can_depose_successors,
+    possible_kinds,
+)
 from splitbrain.scenarios.auto.host_faults import HostFaults
 from splitbrain.scenarios.auto.load import Load
 from splitbrain.scenarios.auto.needs import Needs
@@ -50,6 +55,11 @@ class AutoSettings:
     def _has_fallible_clients(self) -> bool:
         traffic = self.scenario.traffic
         return bool(traffic and traffic.names) and not isinstance(traffic, MaelstromTraffic)
+
+    @property
+    def _may_replay(self) -> bool:
+        # Most programs use TCP, which discards an old segment, so the seed would be wasted.
+        return self.scenario.release.replays_old_messages and not self.scenario.kinds.has_programs
 
     def generate(
         self, rng: Random, *, vary_load: bool = True, seed: int | None = None
@@ -95,8 +105,12 @@ class AutoSettings:
             if any(isinstance(fault, Pause) for fault in successions):
                 load.aim_at_paused_leader(line.pace_us)
             faults = with_interleaving(scenario, successions) or faults
+        late_duplicates = []
         if scenario.release.draws_late_duplicates:
-            faults += planner.plan_late_duplicates(draw.fork("late duplicates"))
+            late_duplicates = planner.plan_late_duplicates(draw.fork("late duplicates"))
+        faults += late_duplicates
+        if self._may_replay and not late_duplicates:  # both bring old messages and restarts
+            faults += planner.plan_replays(draw.fork("replays"))
         short_load_draw = draw.fork("short load")
         host = HostFaults(scenario, model, pilot)
         clocks, faults = host.plan(line, draw, faults)
@@ -149,6 +163,7 @@ class AutoSettings:
             "interleaved backlogs": release.interleaves_backlog and has_pauses,
             "leader successions": release.deposes_successors
             and can_depose_successors(model, self.pilot),
+            "replayed messages": self._may_replay and allows_replays(model),
             "short load": may_shorten_load(load),
             "write bursts": may_burst(load),
         }

@@ -98,7 +98,8 @@ def check_timely_detection(
     evidence = Evidence(*OBLIGATIONS)
     wrong_outputs: list[_WrongOutput] = []
     for record in records:
-        wrong_outputs += _check_pair(evidence, record, bounds, faults_of(record), pauses, from_us)
+        own_faults = faults_of(record)
+        wrong_outputs += _check_pair(evidence, record, bounds, own_faults, pauses, from_us, faults)
     _check_orphans(evidence, records, bounds, faults_of)
     if wrong_outputs:
         _report_wrong_output(evidence, min(wrong_outputs, key=lambda wrong: wrong.output.time_us))
@@ -117,6 +118,7 @@ def _check_pair(
     faults: Sequence[Span],
     pauses: Mapping[str, Sequence[Span]],
     from_us: int,
+    faults_anywhere: Sequence[Span],
 ) -> list[_WrongOutput]:
     """Count a pair's stable periods, and return the first wrong output in each."""
     own_pauses = pauses.get(record.monitor, ())
@@ -136,7 +138,9 @@ def _check_pair(
             if output is not None:
                 wrong_outputs.append(_WrongOutput(rule, record, output, start_us))
         if _ends_wrong(record, rule) and all(end < record.end_us for _, end in periods):
-            _owe_correction(evidence, record, rule, bounds, all_faults)
+            # A generated run is lengthened by this deadline. So that a seed keeps its events, it
+            # counts from the faults of other pairs too.
+            _owe_correction(evidence, record, rule, bounds, [*all_faults, *faults_anywhere])
     return wrong_outputs
 
 

@@ -6,7 +6,8 @@
 * `repetition` reads the keys that make an entry repeat.
 * `inject` schedules a plan on a cluster. `target_resolver` selects each fault's nodes,
   `node_effects` and `network_effects` apply it, and `usage` counts what it affected.
-* `network_faults` has the network rules, and `in_flight` the operations on in-flight messages.
+* `network_faults` and `replays` have the network rules, and `in_flight` the operations on in-flight
+  messages.
   `message_reach` tracks which nodes their messages were for.
 * `records` derives from those counts whether each fault acted, and when it was over. Checks and
   reports read only these records. `recorded` rebuilds the counts from a trace.

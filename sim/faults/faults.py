@@ -572,7 +572,7 @@ ALL_MESSAGES = 2**32 - 2
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class OneMessage(Fault):
-    """Individual messages are dropped, delayed, duplicated or delivered, as ``does`` says.
+    """Single messages are dropped, delayed, duplicated, delivered or replayed, as ``does`` says.
 
     ``type`` selects the messages' class. The fault lets the first ``skip`` matching messages pass,
     affects the next ``times`` (a number or ``all``; by default 1), and then ends. ``by_us`` is the
@@ -584,17 +584,24 @@ class OneMessage(Fault):
     ``does: deliver`` works only with ``in_flight``, and delivers the message despite any hold or
     partition.
 
+    ``does: replay`` keeps up to 24 of the messages that arrive during the fault, for each receiver
+    and type. Just after a receiver has sent a message, it may get copies of a few of them, because
+    that is when it could take an old reply for the answer. A rare type of message, such as a
+    request for votes, is more likely to bring copies than a frequent one. Here ``skip`` and
+    ``times`` count the copies. Messages on a FIFO link are not replayed.
+
     Examples:
         {at: 5s, message: {from: n1, to: n2}, does: drop, type: RequestVote}
         {at: 5s, until: 6s, message: {from: n2, to: n1}, does: delay, by: 200ms, skip: 3}
         {at: 5s, message: {from: n3, to: all}, does: duplicate, by: 50ms, times: 2}
         {at: 5s, message: {from: n2, to: n1}, does: drop, type: Vote, in_flight: true}
         {at: 5s, message: {from: n2, to: n1}, does: deliver, skip: 2, in_flight: true}
+        {at: 5s, for: 5s, message: {from: all, to: all}, does: replay, times: all}
     """
 
     src: Targets
     dst: Targets
-    does: Literal["drop", "delay", "duplicate", "deliver"]
+    does: Literal["drop", "delay", "duplicate", "deliver", "replay"]
     type: str = ""
     by_us: int = 0
     skip: int = 0

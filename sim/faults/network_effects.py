@@ -20,6 +20,7 @@ from splitbrain.sim.faults.network_faults import (
     MessageFaultRule,
     PartitionRule,
 )
+from splitbrain.sim.faults.replays import ReplayRule
 from splitbrain.sim.faults.target_resolver import TargetResolver
 from splitbrain.sim.faults.targets import TRIGGER
 from splitbrain.sim.faults.usage import StartHandler, Undo, Usage, lacks_target, sort_groups
@@ -124,11 +125,11 @@ class NetworkEffects:
         fault = usage.fault_with_actual_times
         pairs = self._affected_links(usage)
         reason = f"message ({usage.index})"
+        used_up = partial(self._end_exhausted_fault, usage)
+        if fault.does == "replay":
+            return self._install_rule(usage, ReplayRule(self.cluster, fault, pairs, used_up))
         if not fault.in_flight:
-            return self._install_rule(
-                usage,
-                MessageFaultRule(fault, pairs, reason, partial(self._end_exhausted_fault, usage)),
-            )
+            return self._install_rule(usage, MessageFaultRule(fault, pairs, reason, used_up))
         usage.touched = apply_fault_to_in_flight(
             self.cluster, fault, pairs, reason, on_hit=self._reach.tracker_for(usage)
         )

@@ -50,7 +50,7 @@ def check_disk_options(fields: Fields) -> None:
             fields.errors.append(FieldError(given[key], f"no end time, because {why}", path=(key,)))
 
 
-IMMEDIATE_ACTIONS = ("drop", "deliver")
+IMMEDIATE_ACTIONS = ("drop", "deliver", "replay")
 """Actions of a message fault that take no ``by`` delay."""
 
 
@@ -67,6 +67,9 @@ def check_message_options(fields: Fields) -> None:
     if does == "deliver" and given.get("in_flight") is not True:
         allowed = "in_flight: true, because 'does: deliver' applies only to messages in flight"
         fields.errors.append(FieldError(given.get("in_flight"), allowed, path=("in_flight",)))
+    if does == "replay" and given.get("in_flight") is True:
+        allowed = "false, because 'does: replay' applies to messages that have arrived"
+        fields.errors.append(FieldError(True, allowed, path=("in_flight",)))
     for key in ("until", "for"):
         if key in given and given.get("in_flight") is True:
             allowed = "no end time, because a fault with 'in_flight: true' is instantaneous"
@@ -141,6 +144,10 @@ MESSAGE_RULES: dict[str, Any] = {
         {
             "if": {"properties": {"does": {"const": "deliver"}}},
             "then": {"properties": {"in_flight": {"const": True}}, "required": ["in_flight"]},
+        },
+        {
+            "if": {"properties": {"does": {"const": "replay"}}},
+            "then": {"properties": {"in_flight": {"const": False}}},
         },
     ],
 }

@@ -333,8 +333,9 @@ _PPM = _integer_option(
 )
 
 
+_MESSAGE_ACTIONS = ("drop", "delay", "duplicate", "deliver", "replay")
 _MESSAGE_OPTIONS = (
-    _choice_option("does", "does", ("drop", "delay", "duplicate", "deliver"), needed=True),
+    _choice_option("does", "does", _MESSAGE_ACTIONS, needed=True),
     _identifier_option("type", "a message class name such as RequestVote"),
     _duration_option("by", "by_us", shown=_action_takes_delay),
     _integer_option("skip", 0, "a whole number of messages, at least 0"),

@@ -113,6 +113,7 @@ SPELLING_EXCEPTIONS = {
         "a fault that is used up ends at once, and a period ends as written; otherwise a deadline "
         "could pass before a partition heals"
     ),
+    "message replay differs if `times`": "as for a drop, a fault that is used up ends at once",
 }
 
 

@@ -275,6 +275,8 @@ class Injector:
 
     async def _wire(self, usage: Usage) -> Undo:
         fault: Any = usage.fault
+        if isinstance(fault, f.OneMessage) and fault.does == "replay":  # it is ignored
+            return lambda: asyncio.sleep(0)
         ends = fault.groups if isinstance(fault, f.Partition) else (fault.src, fault.dst)
         groups = [await self.lookout.resolve(targets, fault) for targets in ends]
         if isinstance(fault, f.Partition):

@@ -67,7 +67,11 @@ def _fault_errors(fault: f.Fault) -> Iterator[FieldError]:
     if isinstance(fault, f.Disk) and fault.kind == "corrupt" and not fault.detected:
         allowed = "true: on a real cluster, the store's checksums detect all corruption"
         yield FieldError(False, allowed, path=("detected",))
-    if (
+    if isinstance(fault, f.OneMessage) and fault.does == "replay":
+        if not fault.optional:  # `nemesis: auto` draws optional ones, which a remark covers
+            allowed = "another action: a real cluster cannot replay old messages"
+            yield FieldError("replay", allowed, path=("does",))
+    elif (
         isinstance(fault, f.OneMessage)
         and (fault.skip or fault.times)
         and _selects_several(fault.src)
@@ -138,6 +142,8 @@ def _remarks_on_fault(fault: f.Fault) -> Iterator[str]:
     if isinstance(fault, f.Slow):
         ignored = "; threads is ignored" if fault.threads else ""
         yield f"a slow node is paused for most of every 20 ms{ignored}"
+    if isinstance(fault, f.OneMessage) and fault.does == "replay":
+        yield "a real cluster cannot replay old messages; that fault is ignored"
     if isinstance(fault, f.Disk) and not fault.undo:
         yield "a real disk decides what a crash undoes; undo is ignored"
     if isinstance(fault, f.Partition) and fault.keep_in_flight:

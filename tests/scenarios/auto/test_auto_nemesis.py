@@ -17,7 +17,7 @@ from splitbrain.scenarios.checks.checker_inputs import stable_from
 from splitbrain.scenarios.loader import ScenarioError, from_value
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.search.campaign.tally import Tally, evidence_fields
-from splitbrain.sim.faults.faults import Crash, Hold, Link, Partition, Pause
+from splitbrain.sim.faults.faults import Crash, Hold, Link, OneMessage, Partition, Pause
 from splitbrain.sim.faults.plan import Plan
 from tests.scenarios.auto.auto_scenarios import RAFT, SEEDS, drawn
 
@@ -207,7 +207,7 @@ def test_campaign_prints_what_was_chosen(capsys):
 @pytest.mark.slow
 def test_default_model_draws_every_kind_of_fault():
     faults = faults_of(raw())
-    assert {type(fault) for fault in faults} == {Crash, Pause, Partition, Hold, Link}
+    assert {type(fault) for fault in faults} == {Crash, Pause, Partition, Hold, Link, OneMessage}
     links = [fault for fault in faults if isinstance(fault, Link)]
     assert all(any(getattr(f, what) for f in links) for what in ("loss", "duplicate", "reorder"))
     assert all(fault.optional and fault.until_us for fault in faults)
@@ -412,9 +412,7 @@ def test_added_clients_take_no_name_of_a_node():
 def test_a_minority_of_seeds_keeps_the_load_or_adds_noise():
     scenarios = drawn(RAFT, range(100))
     unchanged = [one for one in scenarios if one.raw["traffic"] == RAFT["traffic"]]
-    noisy = [
-        s for s in scenarios if any(getattr(f, "src", 0) == getattr(f, "dst", 1) for f in s.faults)
-    ]
+    noisy = [s for s in scenarios if any(isinstance(f, Link) and f.src == f.dst for f in s.faults)]
     assert 5 < len(unchanged) < 50 and 5 < len(noisy) < 50
 
 

@@ -37,7 +37,7 @@ def test_one_of_the_first_seeds_has_no_faults_but_not_the_first():
 
 @pytest.mark.moderate
 def test_the_seeds_of_0_6_have_no_easy_cases():
-    old, new = sb.load(RAFT | {"release": "0.6"}), sb.load(RAFT)
+    old, new = sb.load(RAFT | {"release": "0.6"}), sb.load(RAFT | {"release": "0.9"})
     assert old.for_seed(3).faults.faults and old.for_seed(6).traffic.idle is None
     assert old.for_seed(5).faults == new.for_seed(5).faults
 

@@ -43,7 +43,7 @@ def test_run_is_longer_only_if_no_check_bounds_a_late_detection(checks, is_longe
 @pytest.mark.slow
 def test_only_a_run_that_ends_before_an_excused_detection_is_repeated_for_longer():
     # `eventually-perfect` bounds the detector `fixed` only, so nothing lengthens this run up front.
-    scenario = sb.load("fuzz-heartbeat")
+    scenario = sb.load("fuzz-heartbeat", release="0.9")  # later ones add restarts to this seed
     longer = sb.run(scenario, 617, trace=False)
     assert longer.passed
     assert longer.end_us == longer.scenario.duration_us > scenario.for_seed(617).duration_us

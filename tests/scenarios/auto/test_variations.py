@@ -29,7 +29,7 @@ def faults_of(loaded, seed):
 
 def successions(raw):
     """Return the seeds whose faults differ from those of release 0.6."""
-    new, old = sb.load(raw), sb.load(raw | {"release": "0.6"})
+    new, old = sb.load(raw | {"release": "0.9"}), sb.load(raw | {"release": "0.6"})  # no replays
     return [seed for seed in SEEDS if faults_of(new, seed) != faults_of(old, seed)]
 
 
@@ -64,7 +64,7 @@ def test_no_successions_if_the_leader_cannot_be_cut_off_from_a_majority(changes)
 
 def test_summary_names_the_variations():
     lines = auto_settings(sb.load(RAFT)).lines()
-    assert "  variations:  interleaved backlogs, leader successions" in lines
+    assert "  variations:  interleaved backlogs, leader successions, replayed messages" in lines
     assert auto_settings(sb.load(RAFT | {"release": "0.6"})).to_json()["variations"] == []
 
 

@@ -110,6 +110,16 @@ def test_messages_table_records_each_outcome(source: Source, tables: Path) -> No
     assert not rows(tables, "SELECT * FROM messages WHERE sent_s IS NULL OR ended_s < sent_s")
 
 
+def test_replayed_copy_has_the_time_at_which_its_original_was_sent(tmp_path: Path) -> None:
+    faults = "faults=[{at: 0s, for: 1s, message: all, does: replay, times: all}]"
+    scenario = load_scenario(
+        "raft-split-brain", changes=["duration=2s", "traffic.until=1s", faults]
+    )
+    write(source_of(run_scenario(scenario, 1)), tmp_path / "run.sqlite")
+    assert rows(tmp_path / "run.sqlite", "SELECT * FROM messages WHERE ended_s > sent_s + 0.1")
+    assert not rows(tmp_path / "run.sqlite", "SELECT * FROM messages WHERE sent_s IS NULL")
+
+
 @pytest.mark.parametrize(
     ("question", "hint"),
     (

@@ -14,7 +14,7 @@ from splitbrain.sim.trace.validate import NODE, Event
 
 _PLAN_KEYS = {
     "delay": {"delay", "jitter", "reorder"},
-    "duplicate": {"duplicate"},
+    "duplicate": {"duplicate", "replay"},
     "corrupt": {"corrupt"},
     "hold": {"hold"},
     "crash": {"crash"},

@@ -220,6 +220,8 @@ def _fate(event: Event) -> str:
         return f"dropped ({'injected' if kind == 'message' else kind})"
     if event["kind"] == "delay":
         return f"delayed by {duration(event['by'])}"
+    if event.get("why") == "replay":
+        return "replayed"
     return _FATES[event["kind"]]
 
 

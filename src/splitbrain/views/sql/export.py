@@ -103,6 +103,7 @@ class _Exporter:
         self._nodes: dict[str, FieldTracker] = {}
         self._collector = OperationAndFaultCollector(self._header, source.result)
         self._sent: dict[tuple[int | None, int], tuple[str | None, str, str, float]] = {}
+        self._sent_s: dict[int | None, float] = {}  # by step; a replayed copy comes at any time
         self._operations = OperationReplay()
         self._copies: dict[tuple[int | None, int], int] = {}
         self._end_us = 0
@@ -164,6 +165,7 @@ class _Exporter:
             if effect.send is not None:
                 endpoints = (event.node or "", effect.send)
                 self._sent[number, place] = (class_of(effect.value), *endpoints, at_s)
+                self._sent_s[number] = at_s
             elif effect.observe:
                 observation = (class_of(effect.observe), bytes(effect.observe).decode())
                 self._tables["observations"].rows.append((at_s, event.node, *observation, number))
@@ -208,10 +210,9 @@ class _Exporter:
         sending = event.cause, event.index
         if left := self._copies.get(sending, 0):
             self._copies[sending] = left - 1
-            sent = self._sent.get(sending)
         else:
-            sent = self._sent.pop(sending, None)
-        sent_s = None if sent is None else sent[3]
+            self._sent.pop(sending, None)
+        sent_s = self._sent_s.get(event.cause)
         row = (class_of(event.value), event.src, event.node, sent_s, at_s, fate, event.reason)
         self._tables["messages"].rows.append((*row, event.cause, number))
 
