@@ -153,8 +153,8 @@ _TABLE = (
         "s",
         "failovers",
         "Mean time from the loss of a working leader, by any fault, to the first commit of its "
-        "successor. It needs the fields `role` and `commit_index`, and a simulated run. It has no "
-        "value if no leader was lost, or if one has no successor by the end.",
+        "successor. It needs the fields `role` and `commit_index`. It has no value "
+        "if no leader was lost, or if one has no successor by the end.",
         _failover_time_us,
     ),
     Measure(

@@ -302,7 +302,8 @@ class _OutageSearch:
         until then.
         """
         is_prompt = self._wait_us(success) <= self._delay_limit_us(success)
-        has_repair = self._causes.has_repair(gap.from_us, gap.to_us)
+        affected_us = max(gap.from_us, min(request.invoked_us for request in affected))
+        has_repair = self._causes.has_repair(affected_us, gap.to_us)
         clients = {request.client for request in affected}
         if success.client in clients or has_repair or not is_prompt:
             return False

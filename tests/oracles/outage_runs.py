@@ -151,6 +151,24 @@ def periods_without_service(run):
     return periods
 
 
+def misdirected_requests_us(run):
+    """Return when clients sent a request to a server that was stopped or cut off from a majority.
+
+    If a failover falls between two requests, the clients still go to the old leader and wait for
+    their timeout. That is an outage for them, although the cluster could serve again.
+    """
+    cluster = Cluster(run)
+    times_us = set()
+    for event in run.cluster.recorder.events():
+        cluster.apply(event["node"], event["kind"])
+        if event["kind"] != "operation" or event["node"] in cluster.nodes:
+            continue
+        for server in (effect["send"] for effect in event.get("effects", ()) if "send" in effect):
+            if 2 * len(cluster.reached_by(server, event["t"])) <= len(cluster.nodes):
+                times_us.add(event["t"])
+    return times_us
+
+
 class Score(NamedTuple):
     """A run's periods that a client could notice, those without an outage, and the converse."""
 
@@ -159,7 +177,7 @@ class Score(NamedTuple):
     invented: list
 
 
-def score(periods, outages, sent_us):
+def score(periods, outages, sent_us, misdirected_us=()):
     """Compare the reported ``outages`` with the ``periods``. Start-up is neither due nor true."""
     periods = [period for period in periods if period.from_us > 0]
     real = [
@@ -168,5 +186,9 @@ def score(periods, outages, sent_us):
         if any(period.from_us <= at_us <= period.to_us - NOTICE_US for at_us in sent_us)
     ]
     missed = [period for period in real if not any(map(period.overlaps, outages))]
-    invented = [outage for outage in outages if not any(map(outage.overlaps, periods))]
+    invented = [
+        outage
+        for outage in outages
+        if not any(map(outage.overlaps, periods)) and outage.from_us not in misdirected_us
+    ]
     return Score(real, missed, invented)

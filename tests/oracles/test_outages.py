@@ -5,7 +5,13 @@ from math import ceil
 import pytest
 
 import splitbrain as sb
-from tests.oracles.outage_runs import Period, periods_without_service, scenario_for, score
+from tests.oracles.outage_runs import (
+    Period,
+    misdirected_requests_us,
+    periods_without_service,
+    scenario_for,
+    score,
+)
 
 
 def measured(seed):
@@ -42,7 +48,8 @@ def test_outages_and_failovers_agree_with_the_trace(seeds):
     missed, invented, wrong_failovers = [], [], []
     for seed in seeds:
         run, periods, outages = measured(seed)
-        found = score(periods, outages, [request.invoked_us for request in run.history])
+        sent_us = [request.invoked_us for request in run.history]
+        found = score(periods, outages, sent_us, misdirected_requests_us(run))
         n_real += len(found.real)
         n_reported += len(outages)
         missed += [(seed, period) for period in found.missed]

@@ -83,6 +83,11 @@ def test_request_that_waits_while_another_client_is_served_at_once_is_no_outage(
     assert outages(*requests, faults=[Fault(1950, 2250)]) == [(2000, 2310)]
 
 
+def test_repair_before_a_failure_does_not_make_it_everyones_outage():
+    requests = request(2010, 2015, "fail", "c2"), request(2000, 2004, "fail"), request(2020, 2030)
+    assert outages(*requests, faults=[Fault(1500, 2005)]) == []
+
+
 def test_several_clients_show_an_outage_unless_they_were_failing_before():
     stuck = [request(2000, 2900, "fail", client) for client in ("c2", "c3")]
     earlier = [request(1500, 1600, "fail", client) for client in ("c2", "c3")]
