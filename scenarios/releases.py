@@ -14,6 +14,7 @@ stay. ``docs/compatibility.md`` describes each case:
   `Release.recovers_from_actual_end`, `Release.demands_service`
 * ``progress``: `Release.checks_retries_only_if_generated`
 * ``raft-logs``: `Release.places_restarted_lists`
+* the checks that ``auto`` chooses: `Release.demands_service`, `Release.fits_activity_to_faults`
 * every check with a deadline: `Release.ends_all_losses`
 * the rule that a listed fault must have an effect: `Release.keeps_repeating_entries`
 
@@ -266,12 +267,18 @@ class Release(NamedTuple):
 
     @property
     def fits_activity_to_faults(self) -> bool:
-        """Whether the activity of ``checks: auto`` meets the faults without distorting results."""
+        """Whether the activity of ``checks: auto`` meets the faults without distorting results.
+
+        A detector then also gets derived bounds under constant offsets and between neighbours.
+        """
         return self >= (1, 0)
 
     @property
     def demands_service(self) -> bool:
-        """Whether ``checks: auto`` and ``fuzz-raft`` demand service under faults that last."""
+        """Whether ``checks: auto`` and ``fuzz-raft`` demand service under faults that last.
+
+        ``auto`` then also demands that followers catch up, and that a long outage is detected.
+        """
         return self >= (1, 0)
 
     @property
