@@ -58,7 +58,6 @@ def with_catch_up_of_classes(run: RunResult, safety: Result, bound_us: int) -> R
     if isinstance(safety, Violated):  # it may be the reason why a follower is stuck
         return safety
     record = run.cluster.get_or_create_shared_state(CommitReadings)
-    readings = record.readings
     if not record.servers:
         needs = "the fields `commit_index` and `role`"
         return _without_commit_index(safety, bound_us, REPLICATED_LOG, needs)
@@ -85,24 +84,32 @@ def with_catch_up_of_classes(run: RunResult, safety: Result, bound_us: int) -> R
             return False
         return _are_connected(run, leader, node)
 
-    measured = measure_catch_up(
-        readings,
+    measure = partial(
+        measure_catch_up,
         stable_us=stable_us,
-        read_until_us={reading.node: run.end_us for reading in readings},
+        read_until_us=dict.fromkeys(record.servers, run.end_us),
         stops=collect_stops(run.cluster.lifecycle),
         are_connected=is_follower,
     )
+    # Comparing logs is costly, and can only shorten a stall. So most runs need only the commits.
+    readings = list(record.readings(with_logs=False, from_us=stable_us if bound_us else 0))
+    measured = measure(readings)
+    longest_us = max((stall.duration_us for stall in measured.stalls), default=0)
+    is_tested = max(measured.followed_us, default=0) > bound_us
+    if bound_us and (longest_us > min(bound_us, _MIN_NOTED_US) or not is_tested):
+        readings = list(record.readings(with_logs=True))
+        measured = measure(readings)
     return _add_rule(run, readings, measured, safety, bound_us, REPLICATED_LOG)
 
 
 def _may_end_stuck(run: RunResult, record: CommitReadings) -> bool:
     """Return whether a live server is behind, and has long not advanced. This spares a campaign."""
-    live = [node for node in record.servers if run.cluster.nodes[node].up]
-    latest = [record.advances[node] for node in live if node in record.advances]
-    highest = max((advance.commit_index for advance in latest), default=0)
+    nodes = (run.cluster.nodes[node] for node in record.advanced_us)
+    indexes = {node.id: field_of(node.process, "commit_index") for node in nodes if node.up}
+    highest = max(indexes.values(), default=0)
     return any(
-        advance.commit_index < highest and run.end_us - advance.at_us > _MIN_NOTED_US
-        for advance in latest
+        index < highest and run.end_us - record.advanced_us[node] > _MIN_NOTED_US
+        for node, index in indexes.items()
     )
 
 

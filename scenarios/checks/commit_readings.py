@@ -1,11 +1,18 @@
-"""Reads the commit indexes of Raft classes as ``watch`` reads a program's, for `catch_up`."""
+"""Reads the commit indexes of Raft classes as ``watch`` reads a program's, for `catch_up`.
+
+This runs after every step of a campaign. So a change is only noted as a plain tuple, and becomes a
+`Reading` if the check asks for it.
+"""
 
 from __future__ import annotations
 
+from bisect import bisect_left
+from collections.abc import Callable, Iterator
+from operator import itemgetter
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain.protocols.api import Log
-from splitbrain.protocols.contract import field_of
+from splitbrain.protocols.contract import field_of, has_role
 from splitbrain.protocols.standing import role_of
 from splitbrain.scenarios.process.profiles import profile_of
 from splitbrain.sim.check.elections import term_or_ballot_of
@@ -19,75 +26,98 @@ if TYPE_CHECKING:
 _UNREAD_LOG: Log[Any] = Log()
 
 
-class _Seen(NamedTuple):
-    """What a node's latest reading was taken from."""
+class _Standing(NamedTuple):
+    """A server in one role of one incarnation. Its ``term`` matters only if it leads."""
 
+    node: str
     process: object
-    commit_index: int
-    role: object
-    log: object
+    leads: bool
+    term: int
 
 
 class CommitReadings:
-    """A reading for each change of a server's commit index or role, and perhaps of its log.
+    """Each change of a server's commit index or role, and perhaps of its log.
 
     Attributes:
         servers: The nodes that are read.
-        advances: Each server's reading at its latest boot or commit.
-        readings: The readings of all servers, in the order in which they were taken.
+        advanced_us: When each server last booted, or changed its commit index.
         outsiders: The servers that some leader did not replicate to, since they were no members.
     """
 
     def __init__(self, cluster: Cluster) -> None:
-        self.advances: dict[str, Reading] = {}
-        self.readings: list[Reading] = []
+        self.servers: list[str] = []
+        self.advanced_us: dict[str, int] = {}
         self.outsiders: set[str] = set()
         self._cluster = cluster
-        self.servers: list[str] = []
-        self._seen: dict[str, _Seen] = {}
-        self._with_logs: set[str] = set()
+        # The time, the trace event, the standing, the commit index and the log, if it is read.
+        self._changes: list[tuple[int, int, _Standing, int, Log[Any] | None]] = []
 
     def watch(self, *, has_bound: bool) -> None:
         """Start to read. Without a bound there is only a note to give, so we read less."""
         for node in self._cluster.non_byzantine_nodes.values():
-            is_bundled_raft = profile_of(type(node.process)) is not None
-            if has_bound and is_bundled_raft:  # another class's entries may have any form
-                self._with_logs.add(node.id)
-            is_wanted = has_bound or is_bundled_raft
-            has_commit_index = type(field_of(node.process, "commit_index")) is int
-            if is_wanted and has_commit_index and node.id not in self.servers:
+            process = node.process
+            is_bundled_raft = profile_of(type(process)) is not None
+            if node.id in self.servers or not (has_bound or is_bundled_raft):
+                continue
+            if has_role(process, "role") and type(field_of(process, "commit_index")) is int:
                 self.servers.append(node.id)
-                add_after_step_callback(node, self._after_step)
+                # Another class's entries may have any form.
+                add_after_step_callback(node, self._reader(has_bound and is_bundled_raft))
 
-    def _after_step(self, node: Node) -> None:
-        process: Any = node.process
-        commit_index, role = process.commit_index, getattr(process, "role", None)
-        log = process.log if node.id in self._with_logs else None
-        seen = self._seen.get(node.id)
-        if seen is None or seen.process is not process:
-            is_after_boot = True
-        elif seen.commit_index == commit_index and seen.role is role and seen.log is log:
-            return
-        else:
-            is_after_boot = False
-        self._seen[node.id] = _Seen(process, commit_index, role, log)
-        leads = role_of(process) == "leader"
-        has_log = isinstance(log, Log)
-        reading = Reading(
-            at_us=self._cluster.now,
-            node=node.id,
-            event=node.step_cause,
-            log=log if isinstance(log, Log) else _UNREAD_LOG,
-            commit_index=commit_index,
-            term=term_or_ballot_of(process) if leads else 0,  # only a leader's term matters
-            leads=leads,
-            is_after_boot=is_after_boot,
-            is_placed=has_log,
-            has_leader_role=leads,
-        )
-        self.readings.append(reading)
-        if seen is None or is_after_boot or seen.commit_index != commit_index:
-            self.advances[node.id] = reading
-        followers = getattr(process, "others", None) if leads else None
+    def _reader(self, reads_log: bool) -> Callable[[Node], None]:
+        """Return the function that reads one server after each of its steps."""
+        process: Any = None
+        standing: _Standing
+        role = log = None
+        commit_index = 0
+
+        def after_step(node: Node) -> None:
+            nonlocal process, standing, role, commit_index, log
+            now: Any = node.process
+            has_new_role = now is not process or now.role is not role
+            has_advanced = now is not process or now.commit_index != commit_index
+            if not (has_new_role or has_advanced or (reads_log and now.log is not log)):
+                return
+            process, role, commit_index = now, now.role, now.commit_index
+            log = now.log if reads_log else None
+            at_us = self._cluster.now
+            if has_new_role:
+                standing = _Standing(node.id, now, role_of(now) == "leader", term_or_ballot_of(now))
+            if has_advanced:
+                self.advanced_us[node.id] = at_us
+            if standing.leads:
+                self._note_outsiders(node)
+            self._changes.append((at_us, node.step_cause, standing, commit_index, log))
+
+        return after_step
+
+    def _note_outsiders(self, leader: Node) -> None:
+        followers = getattr(leader.process, "others", None)
         if isinstance(followers, tuple) and len(followers) < len(self.servers) - 1:
-            self.outsiders |= set(self.servers) - {node.id, *followers}
+            self.outsiders |= set(self.servers) - {leader.id, *followers}
+
+    def readings(self, *, with_logs: bool, from_us: int = 0) -> Iterator[Reading]:
+        """Yield the readings in order, beginning with each server's last one before a time."""
+        start = bisect_left(self._changes, from_us, key=itemgetter(0))
+        standing_of = itemgetter(2)
+        earlier = {standing_of(change).node: change for change in self._changes[:start]}
+        changes = [*sorted(earlier.values(), key=itemgetter(0)), *self._changes[start:]]
+        latest: dict[str, tuple[_Standing, int]] = {}
+        for at_us, event, standing, commit_index, log in changes:
+            before, committed_before = latest.get(standing.node, (None, 0))
+            if not with_logs and standing is before and commit_index == committed_before:
+                continue
+            latest[standing.node] = standing, commit_index
+            shown = log if with_logs else None
+            yield Reading(
+                at_us,
+                standing.node,
+                event,
+                _UNREAD_LOG if shown is None else shown,
+                commit_index,
+                standing.term,
+                standing.leads,
+                is_after_boot=before is None or before.process is not standing.process,
+                is_placed=shown is not None,
+                has_leader_role=standing.leads,
+            )

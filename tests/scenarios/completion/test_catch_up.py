@@ -79,6 +79,14 @@ def test_follower_is_named_where_no_bound_applies(sections):
     assert not note.startswith("n5") and not stuck_notes(run(**size, **sections))
 
 
+@pytest.mark.slow
+def test_auto_nemesis_finds_the_follower_that_never_catches_up():
+    runs = (
+        run(IgnoresRejections, faults=[], nemesis="auto", seeds=[seed]) for seed in range(1, 11)
+    )
+    assert any(dict(one.checks)["replicated-log"].rule == "followers-catch-up" for one in runs)
+
+
 def test_follower_that_stores_its_backlog_is_advancing():
     # With one entry per round trip of 20 ms, the backlog takes longer than the bound.
     parameters = {"max_batch": 1, "window": 1}
