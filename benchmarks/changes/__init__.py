@@ -1,1 +1,1 @@
-"""Changes to the bundled protocols whose safety is known, for measuring what the reports say."""
+"""Changes to the bundled protocols that are labelled correct or broken, to measure the verdicts."""
