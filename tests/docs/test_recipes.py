@@ -28,9 +28,11 @@ def test_each_usual_fault_of_the_readme_has_an_effect_and_needs_no_note():
     assert run.passed and run.unused == [] and run.notes == []
 
 
-@pytest.mark.parametrize("page", [README, GUIDE], ids=["readme", "guide"])
-def test_crash_in_mid_broadcast_blocks_participants_for_the_downtime(page):
-    run = sb.run({"protocol": "2pc", "faults": block(page, "faults 2pc"), "checks": "auto"})
+def test_crash_in_mid_broadcast_blocks_participants_for_the_downtime():
+    faults = block(GUIDE, "faults 2pc")
+    (in_readme,) = re.findall(r"In `2pc`, `(.*?)`", README)
+    assert [read_yaml(in_readme.encode()).value] == faults
+    run = sb.run({"protocol": "2pc", "faults": faults, "checks": "auto"})
     assert run.passed
     assert run.measures["longest_doubt_s"] >= 3
 
