@@ -20,7 +20,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import replace
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain._runtime.text import join_first
 from splitbrain.protocols.values import MINUTE, MS, NodeId
@@ -233,7 +233,8 @@ class TransactionProbe:
     def _violation(self, run: RunResult, extension: _Extension) -> Result:
         last = extension.failures[-1]
         coordinator: NodeId = last.node
-        keys = join_first([*last.call.write, *last.call.add], _MAX_NAMED_KEYS)
+        transaction: Any = last.call
+        keys = join_first([*transaction.write, *transaction.add], _MAX_NAMED_KEYS)
         why = (
             f"{coordinator} cannot commit a transaction on {keys}, although its "
             f"nodes are up and connected, and no message is lost from "

@@ -92,7 +92,7 @@ def describe_target(fault: Fault) -> str:
     if isinstance(fault, Partition):
         targets = fault.groups[0] if fault.groups else ()
     else:
-        targets = getattr(fault, "targets", None) or getattr(fault, "src", ())
+        targets = getattr(fault, "targets", getattr(fault, "src", ()))
     return _format_targets(targets) if targets else ""
 
 

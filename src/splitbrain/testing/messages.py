@@ -12,8 +12,8 @@ from splitbrain.report.explanation.brief import wrapped
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.sanitize import one_line, printable
 from splitbrain.scenarios import releases
-from splitbrain.scenarios.checks.broken_rules import broken_rule_notes
 from splitbrain.scenarios.checks.violation_kinds import failures
+from splitbrain.scenarios.runs.broken_rules import broken_rule_notes
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.check.result import Violated
 from splitbrain.sim.units import format_duration
