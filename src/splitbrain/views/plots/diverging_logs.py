@@ -6,10 +6,10 @@ from collections.abc import Mapping, Sequence
 from itertools import cycle
 from typing import TYPE_CHECKING, Any
 
-from splitbrain.views.plots.canvas import current_canvas, ink
+from splitbrain.views.plots.canvas import current_canvas, font_scale, ink
 from splitbrain.views.plots.single_run_results import RunView
 from splitbrain.views.plots.story import Divergence, LogTerms
-from splitbrain.views.plots.style import VIOLATION_COLOUR, Panel, annotate, seconds
+from splitbrain.views.plots.style import VIOLATION_COLOUR, Panel, seconds
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -38,6 +38,9 @@ def logs_panel(run: RunView) -> Panel | None:
     if found is None or current_canvas().ax is not None:
         return None
     if not run.begin_us <= found.at_us <= run.end_us:
+        return None
+    terms = {log[found.first_index] for log in found.after.values() if found.first_index in log}
+    if run.is_fitted and not found.overwritten and len(terms) < 2:  # the table shows no conflict
         return None
     losers = {node for node, _, _ in found.overwritten}
     notable = sorted(found.before, key=lambda node: node not in losers)[:MAX_ROWS]
@@ -79,16 +82,16 @@ def _draw_table(
     terms = sorted({log[index] for log in both for index in indexes if index in log})
     colours = dict(zip(terms, cycle(palette)))
 
-    def write(text: str, column: float, row: float, **look: Any) -> None:
-        at = left + column * width, 1 - (row + _HEADER_ROWS + 0.5) * height
-        look = {"ha": "center", "va": "center", "xytext": (0, 0), **look}
-        annotate(axes, text, at, xycoords="axes fraction", **look)
+    def write(text: str, column: float, row: float, fontsize: float = 7, **look: Any) -> None:
+        x, y = left + column * width, 1 - (row + _HEADER_ROWS + 0.5) * height
+        look = {"ha": "center", "va": "center", "fontsize": fontsize * font_scale(), **look}
+        axes.text(x, y, text, transform=axes.transAxes, **look)
 
     write(title, 0, -2.2, ha="left", fontsize=8)
     write("index", -0.2, -1, ha="right", fontsize=6)
     for column, index in enumerate(indexes):
         if len(str(index)) < 4 or column % 3 == 0:
-            write(str(index), column + 0.5, -1, fontsize=6)
+            write(str(index), column + 0.5, -1, fontsize=6, in_layout=False)
     for row, node in enumerate(nodes):
         write(node, -0.2, row, ha="right", fontsize=7.5)
         log = logs[node]
