@@ -10,6 +10,7 @@ from splitbrain._runtime.text import join_with_and
 from splitbrain.scenarios.checks.connectivity import Damage, can_last, lasting_records
 from splitbrain.scenarios.checks.deadlines import awaited_faults, endless_faults, stable_from
 from splitbrain.scenarios.checks.service_limits import is_raft
+from splitbrain.scenarios.checks.tolerance import NONE, listed_tolerance
 from splitbrain.scenarios.traffic.client_nodes import NodeTraffic
 from splitbrain.scenarios.traffic.spec import Traffic
 from splitbrain.sim.check.evidence import Evidence
@@ -64,11 +65,18 @@ def with_deadline_advice(
         if settings:
             advice = "give it an end" if unending else "run longer"
             if unending and _leaves_raft_a_majority(run):
-                advice = f"to check service while it lasts, use `checks: auto`; or {advice}"
+                advice = _advice_on_tolerated_fault(run)
             why += f"; {advice}: set {_listed(settings)}"
         name, _ = results[index]
         advised[index] = name, replace(result, why=why)
     return advised
+
+
+def _advice_on_tolerated_fault(run: RunResult) -> str:
+    """Lead to ``recovers``, because an end of the fault could hide a stall."""
+    if listed_tolerance(run.scenario) == NONE:
+        return "to check service while it lasts, use `checks: auto`; or give it an end"
+    return "remove this check, and leave such a fault to `recovers`; or give it an end"
 
 
 def _leaves_raft_a_majority(run: RunResult) -> bool:

@@ -197,6 +197,12 @@ def test_traffic_is_advised_only_to_a_check_that_lacked_it():
     assert line.startswith("traffic:")
 
 
+def test_auto_is_not_advised_to_a_scenario_that_has_it():
+    cut = {"at": "1s", "partition": {"isolate": "leader"}}
+    why = run("raft", cut, checks=["auto", {"eventual-leader": {"bound": "1s"}}]).verdict.why
+    assert "remove this check" in why and "checks: auto" not in why
+
+
 def test_auto_does_not_advise_to_end_a_fault_that_it_tolerates():
     assert "`for`" not in str(run("raft", DEAF_LEADER))
 
