@@ -9,6 +9,7 @@ from hypothesis import Phase, example, given, seed, settings
 
 import splitbrain as sb
 from examples.textbook.raft import Server
+from splitbrain.classroom.live.session import replay_headless
 from splitbrain.cli import main
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.suppositions import suppositions_of
@@ -85,6 +86,19 @@ def test_the_measures_and_metrics_are_those_of_the_run_that_was_asked_for():
     assert (run.measures, run.metrics) == (asked.measures, asked.metrics)
     (row,) = sb.sweep(scenario, vary={"nodes": [3]}, seeds=[1], workers=1)
     assert (row["verdict"], row["unavailable_s"]) == ("violated", asked.measures["unavailable_s"])
+
+
+def test_the_replay_of_a_live_session_is_never_a_supposition():
+    asked = sb.run(HEALED, checks=NOT_TOLERANT)
+    shown = list(asked.cluster.recorder.lines())[1:]
+    assert replay_headless(json.dumps(HEALED), asked.seed, shown).same
+
+
+def test_an_exception_in_a_supposition_says_that_it_is_one():
+    protocol = "tests.scenarios.checks.changed_rafts:RaisesOnBacklog"
+    with pytest.raises(sb.RunError) as raised:
+        sb.run(HEALED, protocol=protocol, trace=False)
+    assert "This run is a supposition." in " ".join(raised.value.__notes__)
 
 
 @pytest.mark.slow

@@ -21,6 +21,14 @@ class CommitsUnanimously(RaftServer):
         return super().may_commit(index) and (is_everywhere or self.is_fixed)
 
 
+class RaisesOnBacklog(CommitsUnanimously):
+    """Also raises once the stall has lasted long enough for retries to pile up in the log."""
+
+    def may_commit(self, index):
+        assert index - self.commit_index < 20
+        return super().may_commit(index)
+
+
 class NeverChecksQuorum(RaftServer):
     """A leader that hears nobody stays in office, although `check_quorum` is on."""
 

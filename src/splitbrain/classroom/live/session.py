@@ -422,7 +422,7 @@ def replay_headless(text: str, seed: int, shown: Sequence[bytes]) -> Replay:
 
     They match if the new trace starts with ``shown``, the trace lines of the live run.
     """
-    run = run_scenario(from_bytes(text.encode()), seed)
+    run = run_scenario(from_bytes(text.encode()), seed, supposes=False)
     assert run.cluster.recorder is not None and run.digest is not None
     lines = islice(run.cluster.recorder.lines(), 1, len(shown) + 1)
     return Replay(run.digest, list(lines) == list(shown))

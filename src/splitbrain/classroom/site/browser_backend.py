@@ -161,9 +161,10 @@ class Lab:
         self._notify(told="verdict", **about)
         bare = replace(read, checks=(), metrics=())
         others = (run_scenario(bare, other, trace=False) for other in further_seeds(read, run.seed))
-        run.scenario = read.for_seed(run.seed)
+        asked_for = run.original or run  # a supposition has the metrics of the run that it replaced
+        asked_for.scenario = read.for_seed(run.seed)
         with redirect_stdout(_Output(len)):  # discard the output of the other seeds
-            run.metrics = measure(run, others)
+            run.metrics = measure(asked_for, others)
         lines = "\n".join(report(run, "RUN"))
         return {**about, "report": re.sub(r"\x1b\[;[0-9]*m", "", lines), "page": page(run)}
 
