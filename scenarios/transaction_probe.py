@@ -22,10 +22,9 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from splitbrain._runtime.text import join_first
+from splitbrain._runtime.text import join_first, join_with_and
 from splitbrain.protocols.values import MINUTE, MS, NodeId
 from splitbrain.scenarios.checks import recovers
-from splitbrain.scenarios.checks.connectivity import is_steady_loss
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
 from splitbrain.scenarios.checks.owed_transactions import Demand, OwedTransactions, exclusions
 from splitbrain.scenarios.checks.violation_kinds import error_as_violation
@@ -220,15 +219,25 @@ class TransactionProbe:
             first.probe_summary = excused
             return
         keys = "the other keys" if excused else "the same keys"
-        is_lossy = first.scenario.has_lossy_links or any(map(is_steady_loss, first.plan))
-        longer_run = "a longer run without loss" if is_lossy else "a longer run"
-        summary = f"in {longer_run}, transactions on {keys} commit"
+        summary = f"in {self._describe_longer_run()}, transactions on {keys} commit"
         first.probe_summary = f"{excused}; {summary}" if excused else summary
         first.is_recovery_probed = True
         evidence = Evidence()
         evidence.count(recovers.RECOVERS, 1)
         is_implicit = recovers.listed_bound_us(first.scenario) is None
         recovers.set_result(first, None if is_implicit else evidence.verdict(first.probe_summary))
+
+    def _describe_longer_run(self) -> str:
+        """Name the extension by what it has left out, since it may not commit with that."""
+        first = self.first
+        left_out = [
+            f"the {record.fault.noun} at {format_duration(record.began_us)}"
+            for record in first.fault_records
+            if record.fault.is_background
+        ]
+        if first.scenario.has_lossy_links:
+            left_out.insert(0, "loss")
+        return f"a longer run without {join_with_and(left_out)}" if left_out else "a longer run"
 
     def _violation(self, run: RunResult, extension: _Extension) -> Result:
         last = extension.failures[-1]

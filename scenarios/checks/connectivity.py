@@ -80,7 +80,11 @@ class Damage(NamedTuple):
         """Return whether one node can send a message that another one then handles."""
         if src in self.stopped or dst in self.stopped:
             return False
-        return not any(record.usage.cuts(src, dst) for record in self.cuts)
+        return not self.is_cut(src, dst)
+
+    def is_cut(self, src: NodeId, dst: NodeId) -> bool:
+        """Return whether a fault blocks the link from one node to another."""
+        return any(record.usage.cuts(src, dst) for record in self.cuts)
 
     def are_linked(self, a: NodeId, b: NodeId) -> bool:
         """Return whether two nodes can talk in both directions."""

@@ -9,6 +9,7 @@ stays locked because its shard is in doubt and cannot reach the coordinator.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from itertools import pairwise
 from typing import Any, NamedTuple
 
 from splitbrain.protocols.commit.transactions import Transact, shard_of
@@ -93,7 +94,17 @@ class OwedTransactions:
 
     def _are_linked(self, a: NodeId, b: NodeId) -> bool:
         are_running = self._is_running(a) and self._is_running(b)
-        return are_running and (a == b or self._damage.are_linked(a, b))
+        return are_running and self._has_route(a, b) and self._has_route(b, a)
+
+    def _has_route(self, src: NodeId, dst: NodeId) -> bool:
+        """Return whether the topology has a route on which no relay is down and no link is cut."""
+        path = self._cluster.network.topology.path(src, dst)
+        if path is None:
+            return False
+        for relay in path[1:-1]:  # a paused node still relays
+            if not self._cluster.nodes[relay].up or relay in self._damage.unsteady:
+                return False
+        return not any(self._damage.is_cut(here, there) for here, there in pairwise(path))
 
     def transaction_for(self, demand: Demand) -> Transact | None:
         """Return a transaction on the keys that are not blocked now, or None if all are.

@@ -143,6 +143,25 @@ def test_note_says_which_transactions_a_lasting_fault_excuses(fault, excuse):
     assert run.passed and excuse in note and "transactions on the other keys commit" in note
 
 
+@pytest.mark.parametrize("fault", [{"crash": "n2"}, {"partition": {"isolate": "n2"}}])
+def test_no_transaction_is_owed_over_a_relay_that_is_gone(fault):
+    line = {"line": None, "mode": "hops"}  # n1 reaches n3 only through n2
+    run = sb.run(scenario_of("2pc", {"at": "700ms", **fault}, topology=line), trace=False)
+    assert run.passed and "needs n2, n3;" in " ".join(run.recovery_notes)
+
+
+def test_note_names_the_lasting_delay_that_the_longer_run_leaves_out():
+    delay = {"at": "700ms", "link": "all", "delay": "3s"}
+    run = sb.run({"protocol": "2pc", "nodes": 3, "faults": [delay], "checks": "auto"}, trace=False)
+    assert "a longer run without the link fault at 700ms," in " ".join(run.recovery_notes)
+
+
+def test_leak_is_found_under_a_nemesis_in_safety_mode():
+    nemesis = {"kinds": ["pause"], "mode": "safety"}
+    run = sb.run(scenario_of(KeepsReadLocks, nemesis=nemesis), trace=False)
+    assert violation_of(run)
+
+
 def test_correct_protocol_is_not_said_to_be_untested_if_its_last_call_aborts():
     run = sb.run(scenario_of("2pc", HEALED_CUT))
     assert run.passed and "was not tested" not in str(run)
