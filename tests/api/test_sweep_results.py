@@ -39,6 +39,14 @@ def test_a_data_frame_has_a_row_per_run_and_scalar_columns(result):
     assert (len(frame), means.to_dict()) == (4, pytest.approx({2: 1.51, 3: 2.51}))
 
 
+def test_a_row_has_the_assumed_duration_that_repeats_its_run():
+    scenario = {"protocol": "heartbeat", "nodes": 2, "checks": "auto"}
+    row, _ = sb.sweep(scenario, {"timeout": ["2s", "9s"]}, seeds=1)
+    shorter = sb.run(scenario, seed=row["seed"], timeout=row["timeout"])
+    repeated = sb.run(scenario, seed=row["seed"], timeout=row["timeout"], duration=row["duration"])
+    assert shorter.measures["messages"] < repeated.measures["messages"] == row["messages"]
+
+
 def test_the_summary_has_the_measures_beside_the_metrics(result):
     point = result.summary["points"][0]
     assert point["measures"]["detection_time_s"] == {"n": 2, "mean": 1.51, "interval": None}

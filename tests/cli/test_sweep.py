@@ -212,6 +212,17 @@ def test_a_sweep_without_metrics_prints_plots_and_exports_its_measures(
     assert rows == [("2.5", "1.51"), ("4.0", "3.01")]
 
 
+@pytest.mark.slow
+def test_csv_has_the_duration_that_the_sweep_assumed(tmp_path: Path) -> None:
+    path = tmp_path / "short.yaml"
+    path.write_text("{protocol: heartbeat, nodes: 2, checks: auto}")
+    options = ("--vary", "timeout=2s,9s", "--workers", 1, "--json")
+    done = invoke(path, *options, "--csv", tmp_path / "runs.csv")
+    with (tmp_path / "runs.csv").open(encoding="utf-8-sig", newline="") as file:
+        durations = [row["duration"] for row in csv.DictReader(file)]
+    assert durations == [json.loads(done.stdout)["assumed"]["duration"]] * 2
+
+
 def test_csv_replaces_its_own_file_but_not_a_users(scenario: Path, tmp_path: Path) -> None:
     path = tmp_path / "runs.csv"
     for seeds in (1, 2):

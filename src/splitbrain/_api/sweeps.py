@@ -64,7 +64,8 @@ class SweepResult(BatchResult):
     ``pandas.DataFrame(result)`` has one row per run, because the result iterates as flat dicts with
     ``seed``, ``verdict``, each setting, and each measure or metric. Times are in seconds. A setting
     whose values are text such as ``"2s"`` or ``"5%"`` also comes as a number, under its name with
-    ``_s`` or ``_share``.
+    ``_s`` or ``_share``. If the scenario has no ``duration``, a column of that name has the one
+    that all runs got.
 
     ``summary["points"]`` has one entry per combination of settings, with its verdict counts, and
     the mean and 95 % confidence interval of its ``measures`` and ``metrics``. ``summary["notes"]``,
@@ -72,6 +73,7 @@ class SweepResult(BatchResult):
     """
 
     _completion: Completion | None = field(default=None, kw_only=True, compare=False)
+    _assumed_duration: str | None = field(default=None, kw_only=True, compare=False)
 
     @property
     def verdict(self) -> Result:
@@ -88,7 +90,9 @@ class SweepResult(BatchResult):
         return plot(self, kind, **options)
 
     def __iter__(self) -> Iterator[dict[str, Any]]:
-        return records(self.rows, choose_shown(self.rows, self.many.metrics))
+        return records(
+            self.rows, choose_shown(self.rows, self.many.metrics), self._assumed_duration
+        )
 
     def __str__(self) -> str:
         return unstyle("\n".join(report_lines(self)))
@@ -300,5 +304,11 @@ class SweepRunner:
         if plan.completion is not None:
             summary |= plan.completion.to_json()
         return SweepResult(
-            many, chosen, summary, complete, self.folder, _completion=plan.completion
+            many,
+            chosen,
+            summary,
+            complete,
+            self.folder,
+            _completion=plan.completion,
+            _assumed_duration=plan.assumed_duration,
         )

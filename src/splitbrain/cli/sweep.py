@@ -169,8 +169,8 @@ def command(
         as_json, result.summary, [*report_lines(result), *warning_lines(result.summary, "run")]
     )
     if not as_json:
-        if planned.completion and "duration" in planned.completion.assumed:
-            changes = (*changes, f"duration={planned.raw['duration']}")  # as all points have it
+        if planned.assumed_duration is not None:
+            changes = (*changes, f"duration={planned.assumed_duration}")
         for line in _example_lines(rows, name, changes):
             note(line)
     if not (as_json or quiet):
@@ -178,7 +178,8 @@ def command(
             note(line)
     if csv_path is not None:
         csv_path.parent.mkdir(parents=True, exist_ok=True)
-        write_file(csv_path, to_csv(rows, choose_shown(rows, result.many.metrics)), CSV_START)
+        shown = choose_shown(rows, result.many.metrics)
+        write_file(csv_path, to_csv(rows, shown, planned.assumed_duration), CSV_START)
         note(f"csv: {csv_path}")
     if figure is not None:
         note(f"plot: {_draw(result, figure)}")

@@ -118,6 +118,17 @@ class Sweep:
         return runs
 
     @property
+    def assumed_duration(self) -> str | None:
+        """The duration that all points got because the scenario has none.
+
+        A point that runs by itself may get a shorter one, so it needs this to repeat its run.
+        """
+        if self.completion is None or "duration" not in self.completion.assumed:
+            return None
+        duration: str | None = self.raw.get("duration")
+        return duration
+
+    @property
     def digest(self) -> str:
         """A hex digest of the sweep's inputs: scenario, settings, seeds and code."""
         varied = [{path: value} for path, values in self.vary for value in values]

@@ -23,10 +23,13 @@ _QUANTITIES: dict[str, Callable[[Any], float]] = {
 }
 
 
-def records(rows: Sequence[Row], keys: Sequence[str] = ()) -> Iterator[dict[str, Any]]:
+def records(
+    rows: Sequence[Row], keys: Sequence[str] = (), duration: str | None = None
+) -> Iterator[dict[str, Any]]:
     """Yield a dict of scalars for each run, with all measures and the metrics among ``keys``.
 
     All dicts have the same keys, and a value that a run lacks is NaN. Times are in seconds.
+    ``duration`` is the sweep's `Sweep.assumed_duration`, which becomes the last column.
     """
     table = {"seed": [row["seed"] for row in rows], "verdict": [row["verdict"] for row in rows]}
 
@@ -53,6 +56,8 @@ def records(rows: Sequence[Row], keys: Sequence[str] = ()) -> Iterator[dict[str,
             add(f"{name}_s", [value / 1e6 for value in column])
         else:
             add(key, column)
+    if duration is not None:
+        add("duration", [duration] * len(rows))
     for cells in zip(*table.values(), strict=True):
         yield dict(zip(table, cells, strict=True))
 
@@ -70,9 +75,9 @@ def _as_quantities(column: Sequence[Any]) -> Iterator[tuple[str, list[float]]]:
         return
 
 
-def to_csv(rows: Sequence[Row], keys: Sequence[str] = ()) -> bytes:
+def to_csv(rows: Sequence[Row], keys: Sequence[str] = (), duration: str | None = None) -> bytes:
     """Format the `records` as CSV, with a byte order mark so that Excel reads it as UTF-8."""
-    found = list(records(rows, keys))
+    found = list(records(rows, keys, duration))
     lines = [found[0] if found else ("seed", "verdict"), *(record.values() for record in found)]
     text = "".join(",".join(map(_csv_cell, line)) + "\r\n" for line in lines)
     return text.encode("utf-8-sig", "backslashreplace")
