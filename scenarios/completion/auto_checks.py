@@ -148,10 +148,9 @@ def _is_about(item: Any, guarantee: Guarantee) -> bool:
 
 
 def _demands(item: Any, guarantee: Guarantee) -> bool:
-    """Return whether an item checks a guarantee, with some value for each of its options."""
+    """Return whether an item checks a guarantee, and has a bound if the guarantee has one."""
     _, options = split_entry(item)
-    needed = guarantee.written_options.keys() - {"detector"}
-    return _is_about(item, guarantee) and needed <= options.keys()
+    return _is_about(item, guarantee) and ("bound" in options or not guarantee.bound_us)
 
 
 def _item(check: str, options: Mapping[str, Any]) -> Any:

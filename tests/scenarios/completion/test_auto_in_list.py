@@ -118,6 +118,19 @@ def test_bound_that_is_left_out_is_reported_until_it_is_written():
     assert "the time bound of atomic-commit" not in dict(omitted)
 
 
+def test_listed_check_is_not_reported_as_left_out_for_lack_of_an_option_of_auto():
+    # Under loss, `auto` would give this check a `max_mistake`.
+    raw = {
+        "protocol": "heartbeat",
+        "parameters": {"timeout": "1s"},
+        "link": {"loss": "5%"},
+        "faults": [{"at": "5s", "for": "20s", "crash": "n2"}],
+    }
+    assert "timely-detection" in dict(with_checks(raw, "auto").completion.omitted)
+    scenario = with_checks(raw, "auto", {"timely-detection": {"bound": "9s"}})
+    assert "timely-detection" not in dict(scenario.completion.omitted)
+
+
 def test_errors_point_at_the_written_item():
     raw = {"protocol": "raft", "link": {"loss": "5%"}}
     assert problems_of(raw, "auto", "linearizable", "sequental").keys() == {"checks[2]"}
