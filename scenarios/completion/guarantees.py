@@ -34,6 +34,7 @@ class Guarantee:
         is_in_auto: Whether ``checks: auto`` includes it. The others apply only if they are listed.
         options: Further options that ``auto`` gives the check, as a scenario would write them.
         subject: What the report calls it if it is left out, where the check's id would mislead.
+        sets_duration: Whether the default duration makes room for its bound.
     """
 
     check: str
@@ -43,6 +44,7 @@ class Guarantee:
     is_in_auto: bool = True
     options: Mapping[str, Any] = field(default_factory=dict)
     subject: str = ""
+    sets_duration: bool = True
 
     @property
     def written_options(self) -> dict[str, Any]:

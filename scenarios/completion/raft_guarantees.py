@@ -128,7 +128,10 @@ def _catch_up(scenario: Scenario, options: Any, round_us: int, unless: str) -> G
         else:  # a snapshot has an item for each key, and a session for each client
             n_keys = traffic.keys + len(traffic.calls) + len(traffic.also)
             rounds += ceil(n_keys / options.chunk) + ceil(traffic.clients / options.chunk)
-    return Guarantee("replicated-log", rounds * round_us, unless, subject=CATCH_UP.id)
+    # This bound grows with the number of keys, even if a run writes few of them. So it must not set
+    # the duration, on which the clients' pace and the faults of a nemesis depend.
+    bound_us = rounds * round_us
+    return Guarantee("replicated-log", bound_us, unless, subject=CATCH_UP.id, sets_duration=False)
 
 
 def _progress(

@@ -130,6 +130,13 @@ def test_bound_allows_for_each_chunk_of_a_snapshot():
     assert run(**{**sections, "duration": "90s"}).passed
 
 
+def test_large_snapshot_does_not_lengthen_the_default_duration():
+    raw = {"protocol": "raft", "traffic": {"keys": 100_000}, "checks": "auto"}
+    scenario = sb.load({**raw, "parameters": {"snapshot_every": 50}})
+    assert scenario.duration_us == sb.load(raw).duration_us
+    assert "that needs `duration: " in dict(scenario.completion.omitted)["followers-catch-up"]
+
+
 def test_bound_needs_a_commit_index():
     checks = [{"replicated-log": {"bound": "1s"}}]
     sections = {"traffic": {"clients": 1, "think": "300ms"}, "checks": checks, "faults": []}
