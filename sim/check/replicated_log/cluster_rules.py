@@ -250,6 +250,21 @@ def _check_state_machine_safety(s: Step) -> str | None:
         known.committed_in[s.now.term] = commit
         if s.event >= 0:
             known.committed_by[commit] = s.event
+    return _check_early_applies(s) if known.applied_early else None
+
+
+def _check_early_applies(s: Step) -> str | None:
+    """Compare the entries that were applied before their commit with those committed since."""
+    early = s.known.applied_early
+    for index in [index for index in early if index <= s.now.commit_index]:
+        committed_term = s.known.committed_term(index)
+        for term, node in early.pop(index).items():
+            if committed_term is not None and term != committed_term:
+                s.index, s.other = index, (node, -1)
+                return (
+                    f"committed an entry of term {committed_term} at index {index}, where {node} "
+                    f"has applied one of term {term}"
+                )
     return None
 
 

@@ -81,6 +81,8 @@ def passes_fast_path(
     if commit != old_commit or applied != old_applied:
         if not old_commit <= commit <= log.last_index or not old_applied <= applied <= commit:
             return False
+        if known.applied_early:  # the full rules compare these entries with the committed ones
+            return False
         if applied % SAMPLE_INTERVAL == 0 or log.first > old_commit + 1:
             return False  # the full rules periodically compare sessions
         if is_leader and not _is_own_term_entry_on_majority(

@@ -77,9 +77,21 @@ def _check_applied_monotone(s: Step) -> str | None:
 
 @_rule("applied ≤ committed", "§5.3", on.APPLIES, *_INDEXES, needs="durability last_applied")
 def _check_applied_within_commit(s: Step) -> str | None:
+    _record_early_applies(s)
     if s.now.applied > _last_committed(s):
         return f"applied index {s.now.applied}, but its commit index is {s.now.commit_index}"
     return None
+
+
+def _record_early_applies(s: Step) -> None:
+    """Record the uncommitted entries that a step has applied, for state machine safety.
+
+    That guarantee otherwise compares only committed entries, which include all applied ones.
+    """
+    applied_before = 0 if s.before is None else s.before.applied
+    for index in range(max(applied_before, s.now.commit_index) + 1, s.now.applied + 1):
+        if (term := s.term_at(index)) is not None:
+            s.known.applied_early.setdefault(index, {}).setdefault(term, s.node.id)
 
 
 def _last_committed(s: Step) -> int:

@@ -106,6 +106,7 @@ class ClusterRecord:
         votes_cast: Every (term, voter, candidate), including votes that were later changed.
         committed: Committed entries by index.
         compacted_terms: The terms of the committed entries that only a snapshot has shown.
+        applied_early: Index → term → a node that applied that entry before it had committed it.
         snapshot_configurations: Index → each configuration that a snapshot up to it had → a node
             with that snapshot.
         highest: The highest committed index.
@@ -133,6 +134,7 @@ class ClusterRecord:
         self.votes_cast: set[tuple[int, str, str]] = set()
         self.committed: dict[int, Any] = {}
         self.compacted_terms: dict[int, int] = {}
+        self.applied_early: dict[int, dict[int, str]] = {}
         self.snapshot_configurations: dict[int, dict[Any, str]] = {}
         self.highest = 0
         self.committed_in: dict[int, int] = {}

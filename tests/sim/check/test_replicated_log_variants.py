@@ -242,6 +242,31 @@ def test_excepting_a_rule_does_not_except_the_guarantee_that_it_applies():
     assert result.verdict.rule == "leader completeness"
 
 
+class AppliesOnAppend(RaftServer):
+    """A leader applies each entry as soon as it has appended it."""
+
+    def append_entry(self, ctx, command):
+        super().append_entry(ctx, command)
+        commit_index, self.commit_index = self.commit_index, self.last_index
+        self.apply_committed(ctx)
+        self.commit_index = commit_index
+
+
+def test_excepting_early_applies_does_not_hide_two_commands_at_one_index():
+    # n1 applies a write that it cannot commit. Its restart then erases the wrong state.
+    faults = (
+        {"at": "700ms", "partition": [["n1", "c1"], ["n2", "n3"]]},
+        {"at": "780ms", "for": "10ms", "crash": "n1"},
+        {"at": "800ms", "fire": "n2"},
+    )
+    keys = {"nodes": 3, "duration": "900ms"}
+    assert run(AppliesOnAppend, excepted=["applied ≤ committed"], **keys).passed
+    excepted = run(AppliesOnAppend, *faults, excepted=["applied ≤ committed"], **keys)
+    assert excepted.verdict.rule == "state machine safety"
+    assert "n1 has applied" in excepted.verdict.why
+    assert "state machine safety" in note_of(run(AppliesOnAppend, *faults, **keys))
+
+
 # -- an old entry on every server -----------------------------------------------------------------
 
 OLD_ENTRY = {"noop": False, "logs": {"n1": [1], "n2": [1], "n3": [1]}}
