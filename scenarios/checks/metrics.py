@@ -208,8 +208,8 @@ def _operations(run: RunResult) -> dict[str, Any]:
 
     * ``ok``, ``fail``, ``info`` and ``open`` count the outcomes; an open operation never completed.
       ``reasons`` counts the ``fail`` and ``info`` outcomes by their reason, and ``by_operation``
-      has the figures for each type of operation. ``in_flight`` counts the open operations that had
-      only just been sent when the run ended, and waited in no outage.
+      has the figures for each type of operation. ``in_flight`` counts the open operations that
+      waited in no outage, and for no longer than ``threshold_us`` or the slowest success.
     * ``latency_us`` has ``p50``, ``p90``, ``p99``, ``p999`` and ``max`` of the successful
       operations. ``p90`` needs at least 10 samples, ``p99`` 100, and ``p999`` 1,000.
     * ``unavailable`` has ``windows`` (``from_us``, ``to_us``, ``waiting``), ``total_us``,

@@ -15,7 +15,7 @@ off is thus no witness, and neither is one that others have overtaken. The cause
   failed, or two took half that long. A single slow one must stand out from the tail of latencies.
 
 The wait for the first success is start-up. It is an outage only if a fault prolongs it, or if it
-never ends. All times are in µs.
+never ends. A fault that is merely in force during the first election does not. All times are in µs.
 """
 
 from __future__ import annotations
@@ -76,19 +76,22 @@ def outages_of(
 
 
 def count_in_flight(
-    operations: Iterable[ClientOperation], end_us: int, outages: Unavailability
+    operations: Sequence[ClientOperation], end_us: int, outages: Unavailability
 ) -> int:
     """Count the requests that are open only because the run ended.
 
-    The others wait in an outage: that of the service, or one of their own, if they have waited
-    beyond the threshold while other requests succeeded.
+    The others wait in an outage: that of the service, or that of their client. Otherwise a client
+    that is cut off for good, and has no timeout, would leave the share of successes at 100 %. A
+    request that waits for a retry is not stuck, so it must have outlasted every successful one.
     """
+    latencies_us = (one.latency_us or 0 for one in operations if one.kind == "ok")
+    limit_us = max(outages.threshold_us, max(latencies_us, default=0))
     last_outage_us = outages.windows[-1].to_us if outages.windows else -1
     return sum(
         operation.kind == "open"
         and operation.crash_us is None
         and last_outage_us < operation.invoked_us
-        and end_us - operation.invoked_us <= outages.threshold_us
+        and end_us - operation.invoked_us <= limit_us
         for operation in operations
     )
 
@@ -107,10 +110,6 @@ class _Causes(NamedTuple):
 
     def has_any(self, after_us: int, until_us: int) -> bool:
         return any(_has_any(times_us, after_us, until_us) for times_us in self)
-
-    def has_fault(self, after_us: int, until_us: int) -> bool:
-        fault_times = self.fault_starts_us, self.fault_ends_us
-        return any(_has_any(times_us, after_us, until_us) for times_us in fault_times)
 
     def has_repair(self, after_us: int, until_us: int) -> bool:
         repair_times = self.fault_ends_us, self.elections_us
@@ -207,8 +206,7 @@ class _OutageSearch:
     ) -> bool:
         later = self._served[n_served : n_served + _LATER_SAMPLES + 1]  # the first ends the gap
         if not n_served:
-            has_fault = self._causes.has_fault(new_us, gap.to_us)
-            affected = self._delayed(gap, witnesses, later) if has_fault else []
+            affected = self._delayed_in_start_up(gap, witnesses, later)
             return bool(affected) and not self._is_partial(gap, affected, later[0], new_us)
         if any(self._waits_through_election(request, gap) for request in witnesses):
             return True
@@ -218,13 +216,32 @@ class _OutageSearch:
             until_us = min(gap.to_us, request.end_us(self._end_us))
             # A request that was under way when a fault began may still have succeeded.
             has_begun = _has_any(self._causes.fault_starts_us, new_us, until_us)
-            return has_begun or self._causes.has_any(last_success_us, until_us)
+            if has_begun:
+                return True
+            # A client that was failing already, as in a minority, does not fail because of a heal.
+            was_served = self._was_served(request.client, new_us)
+            return was_served and self._causes.has_repair(last_success_us, until_us)
 
         affected = self._delayed(gap, [*filter(follows_cause, witnesses)], later)
         affected = affected or self._stalled(gap, witnesses)
         if not (affected and later):
             return bool(affected)
         return not self._is_partial(gap, affected, later[0], new_us)
+
+    def _delayed_in_start_up(
+        self, gap: Gap, witnesses: Sequence[ClientOperation], later: Sequence[ClientOperation]
+    ) -> list[ClientOperation]:
+        """Return the witnesses that a fault has kept waiting for the run's first success."""
+        starts_us, ends_us, elections_us = self._causes
+        if _has_any(ends_us, -1, gap.to_us):
+            return self._delayed(gap, witnesses, later)
+        # They would have waited for the first election with no fault, too.
+        if bisect_right(elections_us, gap.to_us) == 1 and elections_us[0] > gap.from_us:
+            return []
+        if _has_any(starts_us, 0, gap.to_us):
+            return self._delayed(gap, witnesses, later)
+        # A fault that is there from the start, such as a link's loss, explains no single delay.
+        return self._stalled(gap, witnesses) if 0 in starts_us else []
 
     def _wait_us(self, request: ClientOperation) -> int:
         return request.end_us(self._end_us) - request.invoked_us

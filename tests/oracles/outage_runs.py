@@ -177,8 +177,19 @@ class Score(NamedTuple):
     invented: list
 
 
-def score(periods, outages, sent_us, misdirected_us=()):
+def is_misdirected(outage, requests, misdirected_us):
+    """Return whether an outage begins with a misdirected request, and all its clients sent one.
+
+    A client that knew the new leader would have been served at any time.
+    """
+    sent = [one for one in requests if outage.from_us <= one.invoked_us < outage.to_us]
+    lost = {one.node for one in sent if one.invoked_us in misdirected_us}
+    return outage.from_us in misdirected_us and all(one.node in lost for one in sent)
+
+
+def score(periods, outages, requests, misdirected_us):
     """Compare the reported ``outages`` with the ``periods``. Start-up is neither due nor true."""
+    sent_us = [request.invoked_us for request in requests]
     periods = [period for period in periods if period.from_us > 0]
     real = [
         period
@@ -189,6 +200,7 @@ def score(periods, outages, sent_us, misdirected_us=()):
     invented = [
         outage
         for outage in outages
-        if not any(map(outage.overlaps, periods)) and outage.from_us not in misdirected_us
+        if not any(map(outage.overlaps, periods))
+        and not is_misdirected(outage, requests, misdirected_us)
     ]
     return Score(real, missed, invented)

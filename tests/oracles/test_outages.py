@@ -48,8 +48,7 @@ def test_outages_and_failovers_agree_with_the_trace(seeds):
     missed, invented, wrong_failovers = [], [], []
     for seed in seeds:
         run, periods, outages = measured(seed)
-        sent_us = [request.invoked_us for request in run.history]
-        found = score(periods, outages, sent_us, misdirected_requests_us(run))
+        found = score(periods, outages, run.history, misdirected_requests_us(run))
         n_real += len(found.real)
         n_reported += len(outages)
         missed += [(seed, period) for period in found.missed]

@@ -121,6 +121,26 @@ def test_start_up_is_an_outage_only_with_a_fault_or_a_given_threshold():
     assert outages(first, threshold=500, around=AFTER) == [(0, 2900)]
 
 
+@pytest.mark.parametrize("fault", [Fault(0), Fault(100), Fault(0, 3500)])
+def test_fault_in_force_does_not_make_the_first_election_an_outage(fault):
+    first = request(50, 2900)
+    assert outages(first, faults=[fault], elected=[2800], around=AFTER) == []
+    assert outages(first, faults=[fault], elected=[0, 2800], around=AFTER) == [(50, 2900)]
+
+
+def test_fault_from_the_start_prolongs_start_up_only_by_a_stall():
+    assert outages(request(2850, 2900), faults=[Fault(0)], around=AFTER) == []
+    assert outages(request(2850, 2900), faults=[Fault(10)], around=AFTER) == [(2850, 2900)]
+    assert outages(request(2000, 2900), faults=[Fault(0)], around=AFTER) == [(2000, 2900)]
+
+
+def test_heal_does_not_explain_the_failure_of_a_client_that_was_failing_before():
+    requests = request(2000, 2200, "fail", "c2"), request(2060, 2070, client="c2")
+    partition = [Fault(1000, 2050)]
+    assert outages(*requests, faults=partition) == [(2000, 2070)]
+    assert outages(request(1500, 1700, "fail", "c2"), *requests, faults=partition) == []
+
+
 def test_start_up_that_never_ends_is_an_outage():
     assert outages(request(50, None, "open"), around=()) == [(50, END)]
 
@@ -137,4 +157,12 @@ def test_given_threshold_overrides_the_causes():
 def test_open_request_is_in_flight_unless_it_waits_in_an_outage(sent, faults, in_flight):
     operations = [*steady(0, END - 100), request(sent, None, "open", "c2")]
     found = outages_of(operations, END, None, faults, ())
+    assert count_in_flight(operations, END, found) == in_flight
+
+
+@pytest.mark.parametrize(("waited", "in_flight"), [(500, 1), (600, 0)])
+def test_open_request_is_in_flight_while_others_have_succeeded_after_as_long(waited, in_flight):
+    retried = request(1000, 1510, client="c2")
+    operations = [*steady(0, END), retried, request(END - waited, None, "open", "c2")]
+    found = outages_of(operations, END, None, (), ())
     assert count_in_flight(operations, END, found) == in_flight
