@@ -23,15 +23,20 @@ def fault_notes(scenario: Scenario, entries: Sequence[FaultEntry]) -> Iterator[s
     """Yield the notes on the faults that a user wrote, and that had an effect."""
     if scenario.has_generated_faults or scenario.drawn:
         return
-    listed = scenario.raw.get("faults") or ()
-    # The plan begins with the first fault of each entry, in the order of the file.
-    for entry, written in zip(entries, listed, strict=False):
-        if not entry.is_listed or not entry.acted:
+    written = scenario.raw.get("faults") or ()
+    # A plan begins with the first fault of each entry, in the order of the file.
+    listed = scenario.faults.faults[: len(written)]
+    for entry in entries:
+        fault = entry.first.fault
+        if entry.first.is_injected or not entry.acted or fault not in listed:
             continue
-        name = f"faults.{entry.first.index}"
-        yield from _late_crash(name, entry.first.fault)
+        index = entry.first.index
+        if index >= len(listed) or listed[index] != fault:  # the run was given another plan
+            index = listed.index(fault)
+        name = f"faults.{index}"
+        yield from _late_crash(name, fault)
         yield from _role_of_several(name, entry)
-        if has_unwritten_direction(entry.first.fault, [written]):
+        if has_unwritten_direction(fault, [written[index]]):
             yield f"{name} acts in both directions; for one direction, add `both: false`"
 
 
@@ -60,19 +65,24 @@ def _role_of_several(name: str, entry: FaultEntry) -> Iterator[str]:
         return
     targets = _targets_of(fault)
     roles = [one.name for one in targets if one.kind == "role"]
-    roles = [role for role in roles if role not in _ROLES_OF_ONE_NODE]
+    roles = [role for role in dict.fromkeys(roles) if role not in _ROLES_OF_ONE_NODE]
     # The size of a rack or of `all` is not known here, so neither is the share of the role.
     if not roles or any(one.kind in ("all", "rack", "zone", "region") for one in targets):
         return
     selected = max(len(usage.targets) for usage in entry.repetitions)
     if selected <= sum(one.count for one in targets):
         return
-    role = roles[0]
+    if len(roles) == 1:
+        (role,) = roles
+        meaning = f"`{role}` means every {role}, and matched several nodes"
+    else:  # the run does not record which of them did
+        role = "ROLE"
+        meaning = "a role means every node that has it, and one of them matched several"
     if len(entry.repetitions) > 1:
         advice = f"name a node, since `{{role: {role}, random: 1}}` draws again each time"
     else:
         advice = f"write `{{role: {role}, random: 1}}`"
-    yield f"in {name}, `{role}` means every {role}, and matched several nodes; for one, {advice}"
+    yield f"in {name}, {meaning}; for one, {advice}"
 
 
 def _targets_of(fault: f.Fault) -> list[f.Target]:

@@ -91,6 +91,8 @@ def describe_target(fault: Fault) -> str:
     """Name what a fault is aimed at, such as "every follower", or return "" if it names nothing."""
     if isinstance(fault, Partition):
         targets = fault.groups[0] if fault.groups else ()
+    elif getattr(fault, "src", None) == _ALL:
+        targets = getattr(fault, "dst", ())
     else:
         targets = getattr(fault, "targets", getattr(fault, "src", ()))
     return _format_targets(targets) if targets else ""

@@ -24,6 +24,14 @@ def test_large_cluster_is_announced_only_if_a_name_implies_it(
     assert ("nodes, because it names" in done.stderr) == is_announced
 
 
+@pytest.mark.parametrize(("vary", "is_announced"), [("latency=1ms", True), ("nodes=60", False)])
+def test_sweep_announces_an_implied_size_unless_it_varies_it(splitbrain, vary, is_announced):
+    Path("far.yaml").write_text(SCENARIO % "n60")
+    done = splitbrain("sweep", "far.yaml", "--vary", vary, "--seeds", "1", "--workers=1")
+    assert ("nodes, because it names" in done.stderr) == is_announced
+    assert "verdicts" in done.stdout
+
+
 def test_error_about_the_size_points_at_the_name(splitbrain):
     Path("far.yaml").write_text(SCENARIO % "n200000")
     done = splitbrain("validate", "far.yaml")

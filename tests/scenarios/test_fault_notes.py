@@ -3,6 +3,7 @@
 import pytest
 
 import splitbrain as sb
+from splitbrain.scenarios.runner import run_scenario
 
 pytestmark = pytest.mark.moderate
 
@@ -72,6 +73,18 @@ def test_role_that_matched_several_nodes_gets_the_form_for_one(fault):
 )
 def test_role_that_matched_as_many_nodes_as_it_says_gets_no_note(fault):
     assert notes_on_faults(raft_run({"at": "1s", **fault})) == []
+
+
+def test_note_on_two_roles_does_not_say_which_matched_several_nodes():
+    (note,) = notes_on_faults(raft_run({"at": "1s", "pause": ["candidate", "follower"]}))
+    assert "candidate" not in note and "one of them matched several" in note
+
+
+def test_note_names_the_entry_of_the_file_if_the_run_has_another_plan():
+    link = {"at": "1s", "link": {"from": "leader", "to": "all"}, "delay": "5ms"}
+    scenario = raft_run({"at": "500ms", "for": "100ms", "pause": "n1"}, link).scenario
+    (note,) = notes_on_faults(run_scenario(scenario, 1, plan=scenario.faults.without(0)))
+    assert note.startswith("faults.1 acts in both directions")
 
 
 def test_repeating_fault_of_a_role_is_folded_with_its_target_and_advised_to_name_a_node():

@@ -23,6 +23,7 @@ from splitbrain.cli.common import (
     with_examples,
 )
 from splitbrain.cli.error_handling import INTERRUPTED, worst_exit_code
+from splitbrain.cli.name_notices import note_implied_size
 from splitbrain.cli.options import out_option, parse_overrides, time_option, worker_count_option
 from splitbrain.cli.plot_options import plot_options
 from splitbrain.cli.progress import end_status, status
@@ -142,6 +143,8 @@ def command(
     if any(path == "seed" for path, _ in settings):
         ctx.fail("--vary seed: every combination runs with the same seeds; give them with --seeds")
     scenario = load_with(name, parse_overrides(changes))
+    if not quiet and all(path != "nodes" for path, _ in settings):
+        note_implied_size(scenario)
     planned = sweep_of(scenario, settings, seeds, progress=None if quiet else _planning_progress)
     runner, interrupted = SweepRunner(planned, out), False
     try:
