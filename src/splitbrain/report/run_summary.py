@@ -95,7 +95,7 @@ def caveats(run: RunResult, result: Mapping[str, Any]) -> Iterator[str]:
     yield from assumption_lines(run.scenario, is_brief=True)
     parts = [_warnings(run)]
     if run.verdict.verdict != "violated":
-        parts += [_search_advice(run), _skipped(run)]
+        parts += [_search_advice(run), _skipped(run, is_brief=True)]
     parts += [_coverage_conditions(run), _rejections(run), _remarks(result)]
     for lines in parts:
         yield from first_few([*lines], _MAX_CAVEAT_LINES, "lines")
@@ -259,17 +259,17 @@ def _describe_counts(result: Result) -> str:
     return text
 
 
-def _skipped(run: RunResult) -> Iterator[str]:
+def _skipped(run: RunResult, *, is_brief: bool = False) -> Iterator[str]:
     """List the invariants that checks could not evaluate, grouped by what would enable them."""
     # A bundled protocol leaves the reader nothing to change, and the JSON result still has these
-    # rules. But AC4 is skipped because of the scenario's faults.
+    # rules. But AC4 is skipped because of the scenario's faults, so the full report says so.
     shows_all = not is_bundled(run.scenario)
     # The ids of atomic commit's rules, such as AC1, say nothing without their texts.
     numbered = {rule.id: f"{rule.id} ({rule.text})" for rule in commit.OBLIGATIONS if rule.text}
     for name, result in run.checks:
         invariants_by_need: dict[str, list[str]] = {}
         for invariant, needs in result.skipped:
-            is_shown = shows_all or invariant == commit.AC4.id
+            is_shown = shows_all or (invariant == commit.AC4.id and not is_brief)
             if is_shown and not is_repetition(needs, result.why):
                 invariants_by_need.setdefault(needs, []).append(numbered.get(invariant, invariant))
         if invariants_by_need:
