@@ -9,6 +9,7 @@ from math import ceil, log
 from typing import Any
 
 from splitbrain.protocols.derived_defaults import is_default
+from splitbrain.protocols.detectors.estimator import Estimator
 from splitbrain.scenarios.auto.fault_model import fault_model
 from splitbrain.scenarios.checks.deadline_advice import round_up
 from splitbrain.scenarios.completion.conditions import (
@@ -62,7 +63,7 @@ def detector_guarantees(
         detection_us = timeout_us + heard_us + 2 * (node.max_local_pause_us or 0)
         bound_us = max(detection_us, (mistaken_us or 0) + 2 * heard_us)
         unsettled = first_reason(unknown, conditions.endless)
-        too_short = _TOO_SHORT if mistaken_us is None else ""
+        too_short = _why_too_short(fresh, arrivals) if mistaken_us is None else ""
         inaccurate = first_reason(unsettled, conditions.lossy, too_short)
         incomplete = unknown or orphaned
         guarantee = partial(Guarantee, detector=name if len(node.detectors) > 1 else "")
@@ -95,6 +96,18 @@ def detector_guarantees(
             inaccurate,
             is_in_auto=bool(orphaned) and not inaccurate,
         )
+
+
+def _why_too_short(fresh: Estimator, arrivals: Arrivals) -> str:
+    """Say why an estimator may never stop suspecting a live peer."""
+    without_offsets = timeouts_of(fresh, replace(arrivals, skew_us=0))
+    if without_offsets.mistaken_us is None:
+        return _TOO_SHORT
+    skew = format_duration(arrivals.skew_us)
+    return (
+        f"the detector needs synchronized clocks, and the offsets in `clocks` can make a heartbeat "
+        f"seem {skew} late; remove them, or add {skew} to its margin (`delta` for nfd-s)"
+    )
 
 
 def _why_unmodelled(scenario: Scenario, node: Any, conditions: Conditions) -> Iterator[str]:

@@ -4,6 +4,7 @@ import pytest
 
 import splitbrain as sb
 from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
+from splitbrain.report.assumptions import assumption_lines
 
 CRASH = {"at": "5s", "crash": "n2"}
 LONG_OUTAGE = {**CRASH, "for": "30s"}
@@ -122,3 +123,20 @@ def test_listed_bound_keeps_the_mistakes_that_auto_tolerates_under_loss():
     (derived,) = load(**OUTAGES["loss"]).checks
     (listed,) = load(**OUTAGES["loss"], checks=checks).checks
     assert listed.parameters == {**derived.parameters, "bound_us": 9 * sb.SECOND}
+
+
+def left_out_for_nfd_s(offset, **options):
+    raw = {"protocol": "heartbeat", "nodes": 3, "checks": "auto"}
+    raw |= {"parameters": {"detectors": {"nfd-s": options}}, "clocks": {"n1": {"offset": offset}}}
+    run = sb.run(raw, trace=False)
+    return " ".join(" ".join(assumption_lines(run.scenario)).split())
+
+
+@pytest.mark.parametrize("offset", ["7s", "-7s"])
+def test_clock_offset_is_named_if_it_alone_rules_out_accuracy(offset):
+    assert "offsets in `clocks` can make a heartbeat seem 7s late" in left_out_for_nfd_s(offset)
+    assert "eventually-perfect, because" not in left_out_for_nfd_s(offset, delta="8s")
+
+
+def test_clock_offset_is_not_blamed_for_a_timeout_that_is_too_short_without_it():
+    assert "the timeout can be too short" in left_out_for_nfd_s("7s", delta="0s")
