@@ -14,6 +14,7 @@ from splitbrain.sim.check.commit import AC1, AC5
 from splitbrain.sim.check.gossip import DELIVERY
 from splitbrain.sim.check.liveness import PROGRESS
 from tests.report.rules.scripts import (
+    Actor,
     Began,
     Counted,
     Decided,
@@ -497,3 +498,38 @@ def test_restart_of_a_client_is_the_cause_if_its_request_never_arrived():
 def test_election_is_not_lost_if_the_candidate_led_at_once_and_has_stepped_down_since():
     wins = at(100, "n1", Send("n2", RequestVote(1)), Send("n3", RequestVote(1)), role="leader")
     assert leaderless(wins, at(200, "n1", role="follower")) == []
+
+
+@sb.message
+class About:
+    tx: str
+    also: str = ""
+
+
+@sb.process
+class Listener(Actor):
+    @sb.on(About)
+    def ignore_about(self, ctx, src, message):
+        pass
+
+
+@pytest.mark.parametrize(
+    ("message", "is_ignored"),
+    [(About("other"), True), (About("other", also="T"), False), (About("unknown"), False)],
+)
+def test_message_of_another_transaction_does_not_explain_a_wait(message, is_ignored):
+    steps = [N2_YES, send(300, "n2", "n1", About("T")), send(500, "n1", "n2", message)]
+    silence = UNANSWERED.format("0.100s", "About", "0.301s")
+    if is_ignored:
+        expected = f"Cause: {WAITS} is up; apart from other transactions, {silence}"
+    else:
+        expected = f"{WAITS} is up; {LAST} About from n1, was sent at 0.500s and not yet handled"
+    assert undecided(*steps, protocol=Listener) == [expected]
+
+
+def test_rumor_in_transit_is_not_blamed_if_the_node_has_handled_it_before():
+    steps = [send(200, "n1", "n3", Ping("news")), send(500, "n1", "n3", Pong("news"))]
+    assert uninformed(at(100, "n1", Learned("news")), *steps) == [
+        "the last message that names the rumor and that n3 has handled, Ping from n1,"
+        " arrived at 0.201s"
+    ]

@@ -59,9 +59,12 @@ def status(run, node):
     return found
 
 
-def check_wait(run, node, peer, text, since_us, answerable_us):
+def check_wait(run, node, peer, text, since_us, answerable_us, tx=None):
     """Return the form of a sentence on a wait, and whether it proves that the peer is to blame."""
     messages = [one for one in sent(run, (node, peer), (peer, node)) if one[0]["t"] >= since_us]
+    count = len(messages)
+    if tx is not None:
+        messages = [one for one in messages if one[2].get("tx", tx) == tx]
     replies = [one for one in messages if one[1] == node]
     answers = [one for one in replies if answerable_us is not None and one[0]["t"] >= answerable_us]
     is_unanswered = all(one[3] for one in replies) and "arrived" not in map(fate_of, answers)
@@ -70,7 +73,8 @@ def check_wait(run, node, peer, text, since_us, answerable_us):
         assert match[1] == state and is_at(match[2], since) and is_unanswered
         return match[1], True
     assert state == "up"
-    text = re.fullmatch(r", which is up; (.*)", text)[1]
+    scope = "apart from other transactions, " if len(messages) < count else ""
+    text = re.fullmatch(rf", which is up; {scope}(.*)", text)[1]
     pattern = rf"{node} restarted at {_AT}, and neither has sent the other anything since"
     if match := re.fullmatch(pattern, text):
         restart = [event for event in run.of_kind("recover") if event["node"] == node][-1]
@@ -81,7 +85,7 @@ def check_wait(run, node, peer, text, since_us, answerable_us):
     )
     if match := re.fullmatch(pattern, text):
         arrivals = (e for e in run.of_kind("message") if (e["src"], e["node"]) == (node, peer))
-        *_, request = arrivals
+        *_, request = (e for e in arrivals if tx is None or e["value"].get("tx", tx) == tx)
         assert match[2] == request["value"]["$"] and is_at(match[3], request)
         assert is_at(match[1], replies[-1][0] if replies else {"t": since_us})
         assert all(one[0]["id"] < request["id"] for one in replies)
@@ -229,14 +233,14 @@ def check_cause(run, whole, text, tx=None, timeout_us=None, invoked_us=None):
             assert not run.observed("Decided", node=voter, tx=tx)
         (began,) = run.observed("Began", node=peer, tx=tx)
         decided_us = first_time(run.observed("Decided", node=peer, tx=tx))
-        return "in doubt", *check_wait(run, node, peer, rest, began["t"], decided_us)
+        return "in doubt", *check_wait(run, node, peer, rest, began["t"], decided_us, tx)
     if match := re.match(r"the coordinator (\w+) has counted no yes from (\w+)(.*)", text):
         node, peer, rest = match.groups()
         (began,) = run.observed("Began", node=node, tx=tx)
         assert peer in began["participants"]
         assert not run.observed("Counted", tx=tx, participant=peer)
         voted_us = first_time(run.observed("Voted", node=peer, tx=tx))
-        return "counting", *check_wait(run, node, peer, rest, began["t"], voted_us)
+        return "counting", *check_wait(run, node, peer, rest, began["t"], voted_us, tx)
     if match := re.match(r"(\w+) waits for (\w+)(.*)", text):
         node, peer, rest = match.groups()
         requests = sent(run, *((node, server) for server in run.servers))
@@ -270,10 +274,13 @@ def check_cause(run, whole, text, tx=None, timeout_us=None, invoked_us=None):
             assert not check_message(rest, request)
             return "vote", "was dropped", True
         return "vote", *check_wait(run, node, peer, rest, run.now + 1, None)
-    if match := re.fullmatch(r"the last message to (\w+) that names the rumor, (.*)", text):
-        links = [(src, match[1]) for src in run.servers]
+    pattern = r"the last message (?:to (\w+) )?that names the rumor"
+    if match := re.fullmatch(rf"{pattern}(?: and that (\w+) has handled)?, (.*)", text):
+        links = [(src, match[1] or match[2]) for src in run.servers]
         carriers = [one for one in sent(run, *links) if "'news'" in repr(one[2])]
-        assert not check_message(match[2], carriers[-1])
+        handled = [one for one in carriers if fate_of(one) == "arrived"]
+        shown = (handled or carriers)[-1]
+        assert not check_message(match[3], shown) and bool(match[1]) == (shown is carriers[-1])
         return "rumor", "last message", False
     if match := re.fullmatch(r"no node has sent (\w+) any message after learning the rumor", text):
         for learned in run.observed("Learned"):

@@ -89,14 +89,16 @@ def _explain_undecided(
         time_us, *_ = observation
         if time_us <= counterexample.time_us:
             observations.append(observation)
-    for transaction in commit.collect_transactions(observations, run.cluster.byzantine).values():
+    transactions = commit.collect_transactions(observations, run.cluster.byzantine).values()
+    other_txs = frozenset(repr(to_trace_form(one.tx)) for one in transactions) - {repr(tx)}
+    for transaction in transactions:
         if to_trace_form(transaction.tx) != tx:
             continue
         if node == transaction.coordinator:
             wait = _wait_for_vote(transaction)
         else:
             wait = _wait_for_decision(past, node, transaction)
-        if wait and (cause := explain_wait(past, wait)):
+        if wait and (cause := explain_wait(past, wait._replace(tx=tx, other_txs=other_txs))):
             yield cause
 
 
@@ -201,11 +203,15 @@ def _explain_uninformed(
     (rumor,) = counterexample.values or (None,)
     inbound = list(past.messages(node, lambda src, dst, _: dst == node and src != node))
     if isinstance(rumor, str):  # a number would be found in any message
-        for message in inbound:
-            if mentions(message.value, rumor):
-                start = f"the last message to {node} that names the rumor,"
-                yield message.describe().to_cause(node, message.src, start, is_circumstantial=True)
-                return
+        carriers = [message for message in inbound if mentions(message.value, rumor)]
+        if carriers:
+            # If the node has handled one in vain, the loss or delay of another explains nothing.
+            shown = next((message for message in carriers if message.has_arrived), carriers[0])
+            start = f"the last message to {node} that names the rumor,"
+            if shown is not carriers[0]:
+                start = f"the last message that names the rumor and that {node} has handled,"
+            yield shown.describe().to_cause(node, shown.src, start, is_circumstantial=True)
+            return
 
     learned_us: dict[str, int] = {}  # when each node first learned it
     for at_us, learner in sorted(rumor_arrivals(run).get(str(rumor), [])):

@@ -1,16 +1,17 @@
 """Explains why a node still waits for one peer.
 
 The trace does not say which message would be the answer, because a protocol may refer to a request
-by any name or number. So each claim here holds for all messages between the two nodes.
+by any name or number. So each claim here holds for all messages between the two nodes, except
+those that name another transaction as their subject.
 """
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from splitbrain.report.diagnosis.model import Cause
-from splitbrain.report.diagnosis.silence import Finding, Past, Sent
+from splitbrain.report.diagnosis.silence import Finding, Past, Sent, mentions
 from splitbrain.report.number_format import format_timestamp
 
 
@@ -23,6 +24,8 @@ class Wait(NamedTuple):
         answerable_us: From when on a message of the peer may be the answer. None if the peer has no
             answer yet.
         occasion: What happened at that time, such as ``its decision``.
+        tx: The id of the transaction that the wait is about, as JSON data.
+        other_txs: The ``repr`` of the ids of the other transactions, likewise.
     """
 
     node: str
@@ -31,13 +34,23 @@ class Wait(NamedTuple):
     since_us: int
     answerable_us: int | None
     occasion: str
+    tx: Any = None
+    other_txs: frozenset[str] = frozenset()
+
+    def is_unrelated(self, message: Sent) -> bool:
+        """Return whether a message's field ``tx`` is another transaction, and none is this one."""
+        value = message.value
+        if not isinstance(value, dict) or "tx" not in value:
+            return False
+        return repr(value["tx"]) in self.other_txs and not mentions(value, self.tx)
 
 
 def explain_wait(past: Past, wait: Wait) -> Cause | None:
     """Say why the peer has not answered or, if that is not proved, what became of a message."""
     node, peer = wait.node, wait.peer
     first = past.first_at(wait.since_us)
-    exchanged = list(past.messages(node, lambda src, dst, _: {src, dst} == {node, peer}, first))
+    messages = list(past.messages(node, lambda src, dst, _: {src, dst} == {node, peer}, first))
+    exchanged = [message for message in messages if not wait.is_unrelated(message)]
     from_peer = [message for message in exchanged if message.dst == node]
     possible_answers = [
         message
@@ -55,6 +68,8 @@ def explain_wait(past: Past, wait: Wait) -> Cause | None:
         return None
 
     start = f"{wait.text}, which is up;"
+    if len(exchanged) < len(messages):
+        start += " apart from other transactions,"
     if silence := _find_silence(past, wait, exchanged):
         return silence.to_cause(node, peer, start, is_circumstantial=may_have_answered)
     latest = exchanged[0]
