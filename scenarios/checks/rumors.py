@@ -120,7 +120,7 @@ def _check_unlearned(run: RunResult, publication: OperationRecord, bound_us: int
         f"{publication.node} acknowledged the rumor {rumor!r} at "
         f"{format_duration(acknowledged_us)}, but no node ever learned it"
     )
-    return Evidence(gossip.DELIVERY).violate(
+    violation = Evidence(gossip.DELIVERY).violate(
         gossip.DELIVERY,
         why,
         (publication.node,),
@@ -128,6 +128,8 @@ def _check_unlearned(run: RunResult, publication: OperationRecord, bound_us: int
         operations=[publication],
         values=[rumor],
     )
+    assert isinstance(violation, Violated)
+    return replace(violation, counterexample=replace(violation.counterexample, is_discarded=True))
 
 
 def _with_publication(violation: Violated, run: RunResult, rumor: str) -> Violated:

@@ -184,6 +184,8 @@ class Counterexample:
         values: The values that were lost, duplicated or disputed, as JSON data.
         summary: What happened, with the actual values. It is set if the verdict's message gives
             only the name of the anomaly.
+        is_discarded: Whether what was due has left no trace until the end of the run, so that
+            nothing suggests that it is merely late.
     """
 
     nodes: tuple[str, ...]
@@ -196,6 +198,7 @@ class Counterexample:
     keys: tuple[Any, ...] = field(default=(), repr=False, compare=False)
     values: tuple[Any, ...] = field(default=(), repr=False, compare=False)
     summary: str = field(default="", repr=False, compare=False)
+    is_discarded: bool = field(default=False, repr=False, compare=False)
 
     def to_json(self) -> dict[str, object]:
         """Return the counterexample as a JSON-serializable dict."""

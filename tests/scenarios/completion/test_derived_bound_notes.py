@@ -7,6 +7,7 @@ from click.testing import CliRunner
 
 import splitbrain as sb
 from splitbrain.cli import main
+from splitbrain.protocols.client import ok
 from splitbrain.protocols.dissemination.rumor import RumorMongering
 from splitbrain.protocols.seeded_bugs import commit
 from splitbrain.scenarios.reading.yaml import read_yaml
@@ -64,3 +65,22 @@ def test_campaign_has_the_note(tmp_path, monkeypatch):
     words = ["fuzz", "slow.yaml", "--num-seeds", "1", "--workers", "1"]
     output = " ".join(CliRunner().invoke(main, words).stdout.split())
     assert "assumes the timing of the bundled protocol" in output
+
+
+class DiscardsRumors(RumorMongering):
+    def publish(self, ctx, id, op):
+        ctx.reply(id, ok())
+
+
+def test_rumor_that_no_node_learned_gets_no_such_note():
+    run = sb.run({"protocol": DiscardsRumors, "checks": "auto"}, trace=False)
+    assert "no node ever learned it" in run.verdict.why and not timing_notes(run)
+
+
+@pytest.mark.slow
+def test_campaign_has_no_such_note_for_a_rumor_that_no_node_learned(tmp_path):
+    path = tmp_path / "discards.yaml"
+    path.write_text(f"protocol: {__name__}:DiscardsRumors\nchecks: auto\n")
+    summary = sb.campaign(path, seeds=1).summary
+    assert "no node ever learned it" in summary["failures"][0]["why"]
+    assert not any("slower by design" in note for note in summary.get("notes", ()))

@@ -71,7 +71,12 @@ def summarise(campaign: Campaign, rows: Iterable[Row]) -> dict[str, Any]:
     }
     if summary["verdict"] == "ok" and (unchecked := [*unchecked_log_notes(campaign.scenario)]):
         summary["notes"] = [*summary.get("notes", ()), *unchecked]
-    violations = ((one["check"], one["rule"]) for one in summary["failures"] if "rule" in one)
+    examples = (kind["first"] for kind in totals.failures.values())
+    violations = (
+        (one["check"], one["rule"])
+        for one in examples
+        if "rule" in one and not one.get("is_discarded")
+    )
     if timing := [*derived_bound_notes(campaign.scenario, violations)]:
         summary["notes"] = [*summary.get("notes", ()), *timing]
     for name, condition in summary.get("situations", {}).items():
