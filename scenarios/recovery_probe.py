@@ -5,7 +5,7 @@ lock file. The run ends at 5 s, when reads have succeeded again but writes have 
 nothing yet, since the check allows 60 s. So we continue the run until 63 s, and no write succeeds.
 We then run it without the crash, and see that writes do succeed. Only now is there a violation:
 
-    VIOLATED: recovers: each type of operation succeeds again after the last fault
+    VIOLATED: recovers: each type of operation succeeds again once no fault prevents it
       At 63.000s: no append, cas or put succeeded within 1m of the end of the last fault at 3s: 186
         × the store is locked. Without the faults, such operations succeed. …
 

@@ -5,7 +5,7 @@ agree on every outcome, and transactions on other keys go on committing, so no o
 We therefore simulate the seed again, and continue it once the faults are over. For each set of keys
 that the run has used, a transaction is then tried until it commits or the bound has passed:
 
-    VIOLATED: recovers: each type of operation succeeds again after the last fault
+    VIOLATED: recovers: each type of operation succeeds again once no fault prevents it
       n1 cannot commit a transaction on n2/k8, n3/k8, although …
 
 A single lost message rightly aborts a transaction, so the extension has no loss, and none of the

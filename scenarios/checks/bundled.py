@@ -299,7 +299,7 @@ BUNDLED_CHECKS: dict[str, Check] = {
         ),
         Check(
             recovers.NAME,
-            "each type of operation succeeds again after the last fault",
+            "each type of operation succeeds again once no fault prevents it",
             recovers.PARAMETERS,
             recovers.check_recovers,
             obligations=recovers.OBLIGATIONS,

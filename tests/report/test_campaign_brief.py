@@ -199,3 +199,13 @@ def test_permanent_crash_is_not_called_untried_if_seeds_draw_it(draw, is_tried):
 
 def has_nodes(state):
     return len(state.processes) > 0
+
+
+@pytest.mark.parametrize(
+    ("handled", "shown"), [("Mine.Ping", "Admin"), ("Other.Admin", "Mine.Admin")]
+)
+def test_event_that_never_occurred_names_its_receiver_only_among_several(handled, shown):
+    summary = dict(sb.campaign("one-way-partition", seeds=1).summary)
+    gaps = {"handled": {handled: 1}, "never_handled": ["Mine.Admin"]}
+    summary["coverage"] = summary["coverage"] | gaps
+    assert f"messages, timers and calls that never occurred: {shown} " in text_of(summary)

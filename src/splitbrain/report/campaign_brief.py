@@ -185,11 +185,20 @@ def _gaps(summary: Summary) -> Iterator[str]:
         "faults never drawn": coverage["faults_never_drawn"],
     }
     yield from (f"{what}: {_names(names)}" for what, names in gaps.items() if names)
-    if unreached := [*coverage["roles_never"], *coverage["never_handled"]]:
-        yield f"never reached: {_names(unreached, _MAX_UNREACHED)}"
+    if roles := coverage["roles_never"]:
+        yield f"roles never reached: {_names(roles, _MAX_UNREACHED)}"
+    if events := _unseen_events(coverage):
+        yield f"messages, timers and calls that never occurred: {_names(events, _MAX_UNREACHED)}"
     damage = coverage.get("crash_damage")
     if damage and not damage["lost"]:
         yield format_crash_damage(damage)
+
+
+def _unseen_events(coverage: Summary) -> list[str]:
+    """Name the events that no handler got, with the receiver's class only if there are several."""
+    unseen: list[str] = coverage["never_handled"]
+    classes = {name.partition(".")[0] for name in (*coverage["handled"], *unseen)}
+    return unseen if len(classes) > 1 else [name.partition(".")[2] for name in unseen]
 
 
 def _next_steps(summary: Summary, folder: str, metrics: bool) -> Iterator[str]:
