@@ -295,6 +295,7 @@ class SweepRunner:
             asked,
             plan.faults,
             plan.fault_nouns,
+            plan.link,
         )
         complete = len(rows) == len(plan)
         totals = Tally(rows).to_json(stopped_early=not complete)

@@ -118,7 +118,7 @@ def test_only_what_is_equal_in_all_runs_takes_one_line(samples, is_constant):
         ([("nodes", (3, 4))], ("n3 crashes at 20s",)),
         (
             [("faults.0.at", ("5s", "6s"))],
-            ("they differ between runs (for example, n3 crashes at 5s)",),
+            ("they differ between runs, for example: n3 crashes at 5s",),
         ),
         ([("faults", ([],))], ()),
     ],

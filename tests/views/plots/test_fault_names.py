@@ -117,3 +117,16 @@ def test_the_longest_wait_in_doubt_is_labelled():
     shown = all_texts(default_figure(run))
     assert {"T2 in doubt until the end", "T2 undecided"} <= set(shown)
     assert "T1 committed" not in shown  # there is room for only one of the two
+
+
+def test_the_logs_mark_what_a_stale_leader_appends_after_the_election():
+    partition = {"at": "2s", "for": "1s", "partition": {"minority": "leader"}}
+    scenario = {"protocol": "raft", "parameters": {"check_quorum": False}, "checks": "auto"}
+    run = sb.run(scenario, faults=[partition])
+    found = view(run).story.divergence
+    assert found.appended
+    for node, index, term in found.appended:
+        assert index not in found.before[node] and found.after[node][index] != term
+    cells = default_figure(run).axes[-1].patches
+    outlined = [cell for cell in cells if cell.get_linewidth() > 0.5]
+    assert len(outlined) == len(found.overwritten) + len(found.appended)

@@ -12,7 +12,7 @@ import splitbrain as sb
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.check.commit import collect_transactions, in_doubt_periods
 from splitbrain.views.plots import PlotError, view
-from splitbrain.views.plots.in_doubt import doubt_intervals
+from splitbrain.views.plots.in_doubt import doubt_intervals, transaction_outcomes
 from splitbrain.views.plots.registry import WHOLE_RUN, default_plot_kind
 from splitbrain.views.trace_observations import TraceObservation
 
@@ -119,3 +119,13 @@ def test_label_of_a_split_ends_where_that_of_the_violation_begins() -> None:
     run = sb.run("two-phase-partition", mistake="aborts-in-doubt")
     sides = {text.get_text(): text.get_ha() for text in sb.figure(run, "in-doubt").axes[0].texts}
     assert (sides["T2 split"], sides["violated"]) == ("right", "left")
+
+
+def test_a_default_plot_labels_an_abort_where_the_coordinator_decides_it(run: RunResult) -> None:
+    seen = (
+        TraceObservation(1_000_000, "n1", "Began", {"tx": "a"}),
+        TraceObservation(3_000_000, "n3", "Voted", {"tx": "a", "yes": False}),
+        TraceObservation(5_000_000, "n1", "Decided", {"tx": "a", "commit": False}),
+    )
+    (outcome,) = transaction_outcomes(replace(view(run), observations=seen, is_fitted=True))
+    assert (outcome.outcome, outcome.outcome_us) == ("aborted", 5_000_000)

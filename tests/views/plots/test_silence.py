@@ -86,3 +86,19 @@ def test_a_named_pair_shows_the_curve_of_phi():
     assert (levels.get_ylabel(), row_labels(rows)) == ("phi", ["n2 suspects n1"])
     with pytest.raises(sb.PlotError, match="no detector reported on n2 → n9"):
         fitted_figure(run, "suspicion", Choice(pairs=[("n2", "n1"), ("n2", "n9")]))
+
+
+def test_a_silence_is_drawn_whole_or_labelled_with_its_length():
+    whole = default_figure(sb.run(SCENARIO)).axes[0]
+    assert whole.get_ylim()[1] > max(peaks(whole))
+    figure = default_figure(sb.run(SCENARIO, faults=[{**DEAF, "for": "11s"}]))
+    assert figure.axes[0].get_ylim()[1] < max(peaks(figure.axes[0])) == 12
+    assert any(text.startswith("↑ rises to 12") for text in all_texts(figure))
+
+
+def test_the_initial_grace_is_explained_only_if_it_is_drawn():
+    run = view(sb.run(SCENARIO))
+    whole = fitted_figure(run, "suspicion")
+    late = fitted_figure(run, "suspicion", Choice.parse("2s..10s", (), None))
+    assert "initial grace" in whole.get_supxlabel()
+    assert "initial grace" not in late.get_supxlabel()

@@ -134,3 +134,19 @@ def test_the_quantity_is_on_the_axis_and_categories_are_not_joined():
     assert [len(positions) for positions in line_positions(sb.figure(both))] == [3, 3]
     (only,) = image_axes(sb.sweep({"protocol": "gossip"}, modes, seeds=1)).containers
     assert only.lines[0].get_linestyle() == "None"
+
+
+@pytest.mark.slow
+def test_an_interval_of_samples_that_are_not_negative_is_cut_off_at_zero():
+    figure = drawn(0, 10)
+    assert figure.axes[0].dataLim.y0 == 0
+    assert "intervals are cut off at 0" in note(figure)
+    assert "cut off" not in note(drawn(100, 101))
+
+
+@pytest.mark.slow
+def test_the_footer_names_the_settings_of_the_link_that_do_not_vary(tmp_path):
+    scenario = {"protocol": "gossip", "duration": "3s", "link": {"latency": "5ms", "loss": "10%"}}
+    sweep = sb.sweep(scenario, {"link.latency": ["1ms", "9ms"]}, seeds=1, out=tmp_path / "sweep")
+    for source in (sweep, tmp_path / "sweep"):
+        assert "link: loss 10%" in image_axes(source).figure.get_supxlabel().splitlines()

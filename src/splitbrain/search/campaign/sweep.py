@@ -34,6 +34,7 @@ from splitbrain.search.campaign.stored_inputs import StoredInputs
 from splitbrain.sim.campaign.pools import InlinePool, Pool, ProcessPool
 from splitbrain.sim.campaign.result_store import Row
 from splitbrain.sim.faults.describe import describe
+from splitbrain.sim.links.links import link_mapping
 from splitbrain.sim.units import format_duration
 
 if TYPE_CHECKING:
@@ -85,8 +86,8 @@ class Job:
 class Sweep:
     """A parameter sweep: the scenario as plain data, the settings to vary, and the seeds.
 
-    ``faults`` describes the faults of its runs, for reports, and ``fault_nouns`` has the noun of
-    each entry of the scenario's ``faults``, for plots.
+    ``faults`` describes the faults of its runs, for reports. For plots, ``fault_nouns`` has the
+    noun of each entry of the scenario's ``faults``, and ``link`` describes its unvaried ``link``.
     """
 
     name: str
@@ -97,6 +98,7 @@ class Sweep:
     completion: Completion | None = field(default=None, compare=False)  # of a short scenario
     faults: tuple[str, ...] = ()
     fault_nouns: tuple[str, ...] = ()
+    link: str = ""
 
     def jobs(self) -> Iterator[Job]:
         """Iterate over all combinations of settings and seeds. Later settings vary faster."""
@@ -209,7 +211,26 @@ def sweep_of(
         descriptions += list(dict.fromkeys(map(_describe_faults, drawn)))
     if points:
         sweep = _with_common_duration(sweep, points)
-    return replace(sweep, faults=_common_faults(descriptions), fault_nouns=_fault_nouns(scenario))
+    return replace(
+        sweep,
+        faults=_common_faults(descriptions),
+        fault_nouns=_fault_nouns(scenario),
+        link=_describe_link(scenario.written.get("link"), [path for path, _ in vary]),
+    )
+
+
+def _describe_link(link: object, varied: Sequence[str]) -> str:
+    """List the settings of ``link`` that all runs share. Its loss may explain more than a fault."""
+    from splitbrain.search.campaign.sweep_text import format_setting
+
+    if "link" in varied:
+        return ""
+    varied_keys = {path.split(".")[1] for path in varied if path.startswith("link.")}
+    return ", ".join(
+        f"{key} {format_setting(value)}"
+        for key, value in link_mapping(link).items()
+        if key not in varied_keys
+    )
 
 
 def _fault_nouns(scenario: Scenario) -> tuple[str, ...]:
@@ -232,7 +253,7 @@ def _common_faults(descriptions: Sequence[tuple[str, ...]]) -> tuple[str, ...]:
     if example is None:
         return listed
     others = "others that differ between runs" if listed else "they differ between runs"
-    return (*listed, f"{others} (for example, {example})")
+    return (*listed, f"{others}, for example: {example}")
 
 
 def _with_common_duration(sweep: Sweep, points: Mapping[str, Scenario]) -> Sweep:

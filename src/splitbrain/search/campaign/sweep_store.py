@@ -94,6 +94,7 @@ class Store(Rows):
             "seeds": sweep.seeds,
             "faults": sweep.faults,
             "fault_nouns": sweep.fault_nouns,
+            "link": sweep.link,
             "digest": sweep.digest,
             "version": __version__,
         }

@@ -29,6 +29,7 @@ class ManyRuns:
         metrics: The measures and metrics that a sweep was asked to show, if any.
         faults: Descriptions of a sweep's faults. Earlier releases did not store them.
         fault_nouns: The noun of each fault that the scenario lists, such as ``crash``, if stored.
+        link: The settings of the scenario's ``link`` that a sweep does not vary, if stored.
     """
 
     what: str
@@ -40,6 +41,7 @@ class ManyRuns:
     metrics: tuple[str, ...] = ()
     faults: tuple[str, ...] = ()
     fault_nouns: tuple[str, ...] = ()
+    link: str = ""
 
 
 def is_multi_run_folder(path: Path) -> bool:
@@ -85,6 +87,7 @@ def _sweep(path: Path) -> ManyRuns:
         read_chosen_metrics(path.parent),
         tuple(map(str, header.get("faults", ()))),
         tuple(map(str, header.get("fault_nouns", ()))),
+        str(header.get("link", "")),
     )
 
 

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from itertools import cycle
 from typing import TYPE_CHECKING, Any
 
-from splitbrain.views.plots.canvas import current_canvas, font_scale, ink
+from splitbrain.views.plots.canvas import current_canvas, font_scale, ink, paper
 from splitbrain.views.plots.single_run_results import RunView
 from splitbrain.views.plots.story import Divergence, LogTerms
 from splitbrain.views.plots.style import VIOLATION_COLOUR, Panel, seconds
@@ -42,11 +43,22 @@ def logs_panel(run: RunView) -> Panel | None:
     terms = {log[found.first_index] for log in found.after.values() if found.first_index in log}
     if run.is_fitted and not found.overwritten and len(terms) < 2:  # the table shows no conflict
         return None
+    if not run.is_fitted:
+        found = replace(found, appended=frozenset())
     losers = {node for node, _, _ in found.overwritten}
     notable = sorted(found.before, key=lambda node: node not in losers)[:MAX_ROWS]
     nodes = [node for node in found.before if node in notable]
     palette = _SPARE_TERM_COLOURS if run.is_fitted else _TERM_COLOURS
     return 0.2 * (len(nodes) + _HEADER_ROWS), lambda axes: _draw_logs(axes, found, nodes, palette)
+
+
+def logs_note(run: RunView) -> str:
+    """Explain the cells of the `logs_panel`, for the footer."""
+    found = run.story.divergence
+    note = "each cell of a log shows its entry's term; a red outline marks an overwritten entry"
+    if run.is_fitted and found is not None and found.appended:
+        return f"{note}, and is dashed if the entry was appended later"
+    return note
 
 
 def _draw_logs(axes: Axes, found: Divergence, nodes: list[str], palette: Sequence[str]) -> None:
@@ -81,11 +93,12 @@ def _draw_table(
     both = (*found.before.values(), *found.after.values())
     terms = sorted({log[index] for log in both for index in indexes if index in log})
     colours = dict(zip(terms, cycle(palette)))
+    appended = found.appended if logs is found.before else frozenset()
 
     def write(text: str, column: float, row: float, fontsize: float = 7, **look: Any) -> None:
         x, y = left + column * width, 1 - (row + _HEADER_ROWS + 0.5) * height
-        look = {"ha": "center", "va": "center", "fontsize": fontsize * font_scale(), **look}
-        axes.text(x, y, text, transform=axes.transAxes, **look)
+        look = {"ha": "center", "va": "center_baseline", **look}
+        axes.text(x, y, text, transform=axes.transAxes, fontsize=fontsize * font_scale(), **look)
 
     write(title, 0, -2.2, ha="left", fontsize=8)
     write("index", -0.2, -1, ha="right", fontsize=6)
@@ -94,7 +107,8 @@ def _draw_table(
             write(str(index), column + 0.5, -1, fontsize=6, in_layout=False)
     for row, node in enumerate(nodes):
         write(node, -0.2, row, ha="right", fontsize=7.5)
-        log = logs[node]
+        later = {index: term for owner, index, term in appended if owner == node}
+        log = {**logs[node], **later}
         for column, index in enumerate(indexes):
             if (term := log.get(index)) is None:
                 continue
@@ -102,11 +116,14 @@ def _draw_table(
             is_lost = logs is found.before and (node, index, term) in found.overwritten
             corner = left + column * width, 1 - (row + _HEADER_ROWS + 0.92) * height
             cell = Rectangle(corner, width, 0.84 * height, transform=axes.transAxes, clip_on=False)
-            cell.set(facecolor=colours[term], edgecolor=ink(), lw=0.4, in_layout=False)
+            fill, text_colour = (paper(), ink()) if index in later else (colours[term], "black")
+            cell.set(facecolor=fill, edgecolor=ink(), lw=0.4, in_layout=False)
             if is_lost:
                 cell.set(edgecolor=VIOLATION_COLOUR, lw=1.6, zorder=2)
+            elif index in later:
+                cell.set(edgecolor=VIOLATION_COLOUR, lw=0.9, linestyle=(0, (2, 1.5)))
             axes.add_artist(cell)
-            write(str(term), column + 0.5, row, color="black", in_layout=False)
+            write(str(term), column + 0.5, row, color=text_colour, in_layout=False)
         if log and min(log) > first + 2:  # there is room for the word
             write("in a snapshot", 0, row, ha="left", fontsize=6)
         if log and max(log) < first:

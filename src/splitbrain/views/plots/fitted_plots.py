@@ -22,7 +22,7 @@ from splitbrain.views.plots.listed_operations import with_counterexample
 from splitbrain.views.plots.node_marks import draw_node_marks, visible_marks
 from splitbrain.views.plots.operation_list import operations_panel
 from splitbrain.views.plots.replica_differences import differences_panel
-from splitbrain.views.plots.silence import most_telling_silences, silence_panel
+from splitbrain.views.plots.silence import most_telling_silences, shows_initial_grace, silence_panel
 from splitbrain.views.plots.single_run_results import RunView
 from splitbrain.views.plots.style import COLOURS, Panel, shorten_label, time_figure
 from splitbrain.views.plots.suspicion import MAX_PANELS, check_reported, level_panels
@@ -88,6 +88,8 @@ def fitted_suspicion_figure(run: RunView, pairs: Sequence[Pair]) -> Figure:
     panels += (silence_panel(run, *one, suspicions, detectors) for one in silences.items())
     panels.append(suspicions_panel(run, suspicions, detectors, has_letters=not panels))
     notes = []
+    if any(shows_initial_grace(run, one) for one in silences.values()):
+        notes.append("until the first heartbeat, the timeout is longer (initial grace)")
     if len({one.monitor for one in suspicions}) > 1:
         notes.append("each stripe of a row is one monitor")
     drifting = {node for _, node, kind in run.lifecycle if kind == "clock"}

@@ -43,12 +43,16 @@ _DECISIONS = {"commit": ("o", COLOURS[2]), "abort": ("X", VIOLATION_COLOUR)}
 _CHAR_WIDTH = 0.0095  # width of a character, as a fraction of the axis
 _MAX_MARKED = 64
 """With more transactions, markers would hide each other, so a default plot draws ticks."""
+_MAX_DETAILED = 4
+"""With this few transactions, a default plot shows even a doubt that is shorter than a marker."""
+_MARKER_WIDTH = 0.01  # as a fraction of the axis
 
 
 class TransactionOutcome(NamedTuple):
     """A transaction, and its outcome at the end of the plotted window.
 
     ``outcome_us`` is when a decision first made that outcome true; ``began_us`` if undecided.
+    A default plot dates an abort from the coordinator's own, because it labels that node's row.
     """
 
     name: str
@@ -94,9 +98,14 @@ def transaction_outcomes(run: RunView) -> list[TransactionOutcome]:
     for name, one, _ in _transactions(run):
         status = one.status_at(run.end_us)
         first_us: dict[str, int] = {}
+        coordinator_us: dict[str, int] = {}
         for step in _first_steps(one, run):
             first_us.setdefault(step.act, step.at_us)
-        if status == "aborted":  # as in the timeline, an abort dates from the no vote
+            if step.node == one.coordinator:
+                coordinator_us[step.act] = step.at_us
+        if status == "aborted" and run.is_fitted and "abort" in coordinator_us:
+            at_us = coordinator_us["abort"]
+        elif status == "aborted":  # as in the timeline, an abort dates from the no vote
             at_us = min(first_us["abort"], first_us.get("no", run.end_us))
         else:
             at_us = max(first_us.get(act, one.began_us) for act in _DECISIONS)
@@ -154,6 +163,8 @@ def in_doubt_figure(run: RunView) -> Figure:
             _label_transactions(axes, run, nodes, transactions, labels, wait)
         for row, node in enumerate(nodes):
             draw_bars(axes, row, Lane(node, doubts.get(node, ()), DOUBT_COLOUR), run.span, 0.34)
+            if run.is_fitted and in_window <= _MAX_DETAILED:
+                _draw_brief_doubts(axes, run, row, doubts.get(node, ()))
 
     height = 1.9 * lanes_height(len(nodes)) + (0.5 if run.is_fitted else 0)
     panels = with_faults(run, [(height, draw)])
@@ -164,6 +175,13 @@ def in_doubt_figure(run: RunView) -> Figure:
     if left_out > 0:
         notes.append(f"{left_out} nodes are not shown")
     return time_figure(run, panels, " · ".join(notes))
+
+
+def _draw_brief_doubts(axes: Axes, run: RunView, row: int, doubts: Sequence[Span]) -> None:
+    """Draw the doubts that a decision's marker would cover as bars that are taller than it."""
+    marker_us = _MARKER_WIDTH * (run.end_us - run.begin_us)
+    brief = [(start, end) for start, end in doubts if end - start < marker_us]
+    draw_bars(axes, row, Lane("", brief, DOUBT_COLOUR), run.span, linewidth=1.2, zorder=2)
 
 
 def _draw_decisions(
@@ -218,7 +236,7 @@ def _label_wait(axes: Axes, run: RunView, row: int, wait: _Wait, labels: LabelLa
     start, end = wait.span
     is_at_start = labels.take(start, row, letters)
     if is_at_start or labels.take(end, row, letters, before=True):
-        place = {"xytext": (2 if is_at_start else 0, 0), "ha": "left" if is_at_start else "right"}
+        place = {"xytext": (3 if is_at_start else 0, 0), "ha": "left" if is_at_start else "right"}
         at = seconds(start if is_at_start else end), row - 0.33
         annotate(axes, text, at, fontsize=8, va="bottom", boxed=True, zorder=4, **place)
 
@@ -254,4 +272,5 @@ def _label_transactions(
         if (is_clear or transaction in first) and labels.take(at, nodes.index(node), len(text)):
             place = (seconds(outcome_us), nodes.index(node) - 0.42)
             side = "right" if ends_there else "left"
-            annotate(axes, text, place, xytext=(0, 0), ha=side, va="bottom", boxed=True)
+            gap = 3 if run.is_fitted and not ends_there else 0  # a fault's line may stand there
+            annotate(axes, text, place, xytext=(gap, 0), ha=side, va="bottom", boxed=True)

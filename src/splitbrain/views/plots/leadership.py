@@ -12,7 +12,7 @@ from splitbrain.report.run_timeline.leaders import WITHOUT_TERMS
 from splitbrain.sim.check.elections import Leadership
 from splitbrain.views.plots.canvas import ink, paper
 from splitbrain.views.plots.client_operations import draw_latencies, outcomes_panel
-from splitbrain.views.plots.diverging_logs import logs_panel
+from splitbrain.views.plots.diverging_logs import logs_note, logs_panel
 from splitbrain.views.plots.errors import PlotError
 from splitbrain.views.plots.fault_names import with_faults
 from splitbrain.views.plots.single_run_results import RunView, Span
@@ -27,11 +27,13 @@ from splitbrain.views.plots.style import (
 from splitbrain.views.plots.swimlanes import (
     Lane,
     clip_spans,
+    cut_off_intervals,
     draw_bars,
     lanes_height,
     subtract_spans,
 )
 from splitbrain.views.plots.timeline import MAX_NODE_LANES, Overlay, draw_nodes, hidden_nodes_note
+from splitbrain.views.shown_facts import merge_spans
 
 if TYPE_CHECKING:
     from matplotlib.artist import Artist
@@ -78,8 +80,7 @@ def roles_figure(
     )
     more = hidden_nodes_note(run, nodes, (one.node for one in led), "never led")
     if logs := logs_panel(run):
-        note = "each cell of a log shows its entry's term; a red outline marks an overwritten entry"
-        more = f"{more} · {note}" if more else note
+        more = f"{more} · {logs_note(run)}" if more else logs_note(run)
     return time_figure(run, panels, more, logs)
 
 
@@ -167,7 +168,8 @@ def _draw_lost_majorities(axes: Axes, run: RunView, row: int, lost: Sequence[Spa
     else:
         at_us, place = start, {"xytext": (-4, 0), "ha": "right"}
     box = {"boxstyle": "square,pad=0.15", "fc": paper(), "ec": "none"}
-    annotate(axes, text, (seconds(at_us), row), fontsize=8, va="center", bbox=box, **place)
+    look = {"fontsize": 8, "va": "center", "bbox": box, "zorder": 6}  # above a violation's line
+    annotate(axes, text, (seconds(at_us), row), **look, **place)
 
 
 def _label_terms(
@@ -178,9 +180,14 @@ def _label_terms(
     pauses = run.pauses(node)
     outages = sorted([*run.downs(node), *pauses])
     obstacles = sorted([*(one.from_us for one in tenures), *(start for start, _ in outages)])
+    cut_off = cut_off_intervals(run).get(node, ()) if run.is_fitted else ()
+    outlines = merge_spans(cut_off)
     for one in tenures:
         unpaused = subtract_spans((one.from_us, one.to_us), pauses)
-        start, end = max(unpaused, key=lambda span: span[1] - span[0], default=(0, 0))
+        # The outline of a partition would cross the label.
+        connected = [part for span in unpaused for part in subtract_spans(span, outlines)]
+        parts = [(start, end) for start, end in connected if end - start > label_width] or unpaused
+        start, end = max(parts, key=lambda span: span[1] - span[0], default=(0, 0))
         fits = end - start > label_width
         at = (start + end) // 2 if fits else one.to_us
         if not fits:

@@ -60,7 +60,7 @@ def _draw_catch_ups(
     ]
     for node, own in group_by(shown, lambda one: one.node).items():
         lane = Lane(node, [(one.from_us, one.to_us) for one in own], _BEHIND_COLOUR)
-        draw_bars(axes, nodes.index(node) + 0.32, lane, run.span, 0.2, zorder=2.5, **look)
+        draw_bars(axes, nodes.index(node) + 0.24, lane, run.span, 0.16, zorder=2.5, **look)
     for one in shown:
         row = nodes.index(one.node)
         for led in run.story.leaderships:  # a term's label comes first

@@ -12,6 +12,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from splitbrain.report.number_format import duration
 from splitbrain.report.run_timeline.facts import group_by
 from splitbrain.sim.trace.query import value_type_name
 from splitbrain.views.plots.canvas import font_scale, ink, paper
@@ -22,6 +23,7 @@ from splitbrain.views.plots.style import (
     DASHES,
     SECOND,
     Panel,
+    annotate,
     legend_above,
     seconds,
     truncate_label,
@@ -38,6 +40,8 @@ if TYPE_CHECKING:
 # Blue, orange and purple are left to the suspicions.
 _TIMEOUT_COLOURS = (COLOURS[2], COLOURS[7], COLOURS[6], COLOURS[4], COLOURS[5])
 _SILENCE_STYLE: Any = {"facecolor": "#B8BEC6", "edgecolor": "#6B727A", "linewidth": 0.5}
+_MAX_SILENCE = 3
+"""A silence of more timeouts than this is cut off, because it would flatten all others."""
 
 
 class Timeout(NamedTuple):
@@ -199,10 +203,31 @@ def silence_panel(
         legend_above(axes, 1.08, handlelength=2.2, columnspacing=1.2)
         own_suspicions = [one for one in suspicions if (one.monitor, one.target) == pair]
         _mark_suspicions(axes, silences, own_suspicions, run.begin_us, unit_us)
+        _label_cut_silence(axes, run, periods, top_us)
         axes.set_ylim(0, top_us / unit_us)
         axes.set_ylabel(f"time since {monitor}\nheard {target}, {unit}")
 
     return 1.75, draw
+
+
+def shows_initial_grace(run: RunView, silences: Silences) -> bool:
+    """Return whether the window has a longer timeout that lasts until the first heartbeat."""
+    return silences.events[0]["kind"] == "start" and any(
+        len(own) > 1 and own[1].from_us > run.begin_us and own[0].length_us > own[1].length_us
+        for own in silences.timeouts.values()
+    )
+
+
+def _label_cut_silence(axes: Axes, run: RunView, periods: Sequence[Span], top_us: float) -> None:
+    """Say how far the longest silence rises if it leaves the panel, where it seems to level off."""
+    start, end = max(periods, key=lambda span: span[1] - span[0], default=(0, 0))
+    if end - start <= top_us:
+        return
+    is_early = end - run.begin_us < 0.2 * (run.end_us - run.begin_us)
+    place = {"xytext": (2 if is_early else -2, -2), "ha": "left" if is_early else "right"}
+    top = {"xycoords": axes.get_xaxis_transform(), "va": "top", "zorder": 6}
+    text = f"↑ rises to {duration(end - start)}"
+    annotate(axes, text, (seconds(end), 1), boxed=True, **top, **place)
 
 
 def _timeout_style(number: int) -> dict[str, Any]:
@@ -222,7 +247,9 @@ def _axis_limit_us(timeouts: Mapping[str, Sequence[Timeout]], periods: Sequence[
     lengths = [one.length_us for own in timeouts.values() for one in own[1:] or own]
     longest_timeout = max((us for us in lengths if us > 0), default=SECOND)
     longest_silence = max((end - start for start, end in periods), default=0)
-    return min(1.6 * longest_timeout, max(1.15 * longest_timeout, 1.08 * longest_silence))
+    if longest_silence > _MAX_SILENCE * longest_timeout:
+        return 1.6 * longest_timeout
+    return max(1.15 * longest_timeout, 1.08 * longest_silence)
 
 
 def _timeout_curve(

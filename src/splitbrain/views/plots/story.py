@@ -27,6 +27,8 @@ class Divergence:
         at_us: When ``leader``, which went on to overwrite entries, was elected. If no entry was
             overwritten, this is the end of the run, and ``leader`` is None.
         overwritten: The (node, index, term) of each entry that was overwritten later.
+        appended: The same for the entries that these nodes appended only after ``at_us``, as a
+            stale leader does.
     """
 
     at_us: int
@@ -35,6 +37,7 @@ class Divergence:
     before: Mapping[str, LogTerms]
     after: Mapping[str, LogTerms]
     overwritten: frozenset[tuple[str, int, int]]
+    appended: frozenset[tuple[str, int, int]] = frozenset()
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,7 +106,16 @@ def _find_divergence(record: RunRecord, leaderships: Sequence[Leadership]) -> Di
         if one.at_us > at_us and before.get(one.node, {}).get(one.log_index) == one.term
     )
     index = min((index for _, index, _ in lost), default=first.log_index)
-    return Divergence(at_us, leader, index, before, after, lost)
+    last_index = {node: max(log, default=0) for node, log in before.items()}
+    lost_terms = {(node, term) for node, _, term in lost}
+    appended = frozenset(
+        (one.node, one.log_index, one.term)
+        for one in overwrites
+        if one.at_us > at_us
+        and (one.node, one.term) in lost_terms
+        and one.log_index > last_index[one.node]
+    )
+    return Divergence(at_us, leader, index, before, after, lost, appended)
 
 
 def _final_divergence(record: RunRecord) -> Divergence | None:

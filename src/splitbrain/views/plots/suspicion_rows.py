@@ -59,7 +59,7 @@ def suspicions_panel(
         draw_lanes(axes, [Lane(row.label, ()) for row in rows], run.span)
         shade(axes, run, letters=has_letters, with_stops=True)
         _draw_suspicions(axes, run, rows)
-        _add_legend(axes, suspicions, 1.1 if has_letters else 1.0)
+        _add_legend(axes, run, suspicions, 1.1 if has_letters else 1.0)
 
     return _ROW_HEIGHT * len(rows) + 0.3, draw
 
@@ -127,8 +127,7 @@ def _draw_suspicions(axes: Axes, run: RunView, rows: Sequence[_Row]) -> None:
             axes.add_collection(bars, autolim=False)
         if ground in ticks:
             x, y = zip(*ticks[ground], strict=True)
-            tick: Any = {"ms": 7 * font_scale(), "mew": 1.6, "clip_on": False, "zorder": 3}
-            axes.plot(x, y, "|", color=look.colour, label=look.label, **tick)
+            axes.plot(x, y, label=look.label, clip_on=False, zorder=3, **_tick_style(look))
     for number in range(1, len(rows)):
         axes.axhline(number - 0.5, color="#80808040", linewidth=0.5, zorder=0)
 
@@ -137,16 +136,38 @@ def _bar_style(look: Look) -> dict[str, Any]:
     return {"facecolor": look.fill, "edgecolor": look.colour, "hatch": look.hatch, "linewidth": 0.5}
 
 
-def _add_legend(axes: Axes, suspicions: Sequence[ShownSuspicion], above: float) -> None:
+def _tick_style(look: Look) -> dict[str, Any]:
+    """Return a tick, or a dot for a right suspicion, so that it differs in more than colour."""
+    marker, size = ("o", 3) if look is LOOKS[Ground.DOWN] else ("|", 7)
+    style = {"marker": marker, "ms": size * font_scale(), "mew": 1.6}
+    return {**style, "linestyle": "none", "color": look.colour}
+
+
+def _add_legend(
+    axes: Axes, run: RunView, suspicions: Sequence[ShownSuspicion], above: float
+) -> None:
     """Explain the looks, and count the suspicions by their ground when they began."""
+    from matplotlib.legend_handler import HandlerTuple
+    from matplotlib.lines import Line2D
     from matplotlib.patches import Patch
 
     counts = Counter(one.ground for one in suspicions)
-    drawn = {ground for one in suspicions for ground, _ in one.parts()}
-    handles = []
+    parts = [part for one in suspicions for part in one.parts()]
+    drawn = {ground for ground, _ in parts}
+    with_ticks = {ground for ground, span in parts if is_instant(span, run.span)}
+    handles: dict[str, Any] = {}
     for ground, look in LOOKS.items():
         if ground in drawn or ground in counts:
             label = f"{look.label} ({counts[ground]:,})" if counts[ground] else look.label
-            handles.append(Patch(label=label, **_bar_style(look)))
+            bar, tick = Patch(**_bar_style(look)), Line2D([], [], **_tick_style(look))
+            handles[label] = (tick, bar) if ground in with_ticks else bar
     if handles:
-        legend_above(axes, above, handles=handles, handlelength=1.6, columnspacing=1.2)
+        legend_above(
+            axes,
+            above,
+            handles=list(handles.values()),
+            labels=list(handles),
+            handler_map={tuple: HandlerTuple(ndivide=None, pad=0)},
+            handlelength=2.4 if with_ticks else 1.6,
+            columnspacing=1.2,
+        )

@@ -33,6 +33,7 @@ from splitbrain.views.plots.style import (
     curve_style,
     plot_style,
     save,
+    shorten_label,
     truncate_label,
 )
 
@@ -41,7 +42,7 @@ if TYPE_CHECKING:
     from matplotlib.figure import Figure
 
     from splitbrain.search.campaign.sweep import Sweep
-    from splitbrain.search.campaign.sweep_table import Point
+    from splitbrain.search.campaign.sweep_table import Cell, Point
     from splitbrain.views.plots.campaign_and_sweep_results import ManyRuns
 
 
@@ -50,6 +51,7 @@ _MAX_DEFAULT_PANELS = 4  # more would not be legible on a slide
 _MAX_LABELS = 8  # this many tick labels fit side by side under a panel
 _MAX_LABEL_LENGTH = 40
 _MAX_FAULTS = 3
+_MAX_LINK_LENGTH = 100
 _MAX_UNEVENNESS = 1.12  # the largest ratio of a geometric series, divided by its smallest
 _SLIDE_SIZE = (6.8, 3.825)
 """Inches at the base font size, in the ratio 16:9. A figure grows with its font."""
@@ -151,11 +153,18 @@ def sweep_figure(
         current_canvas().panels.remove(axes)
     lines.add_legend(figure, grid[0])
     note = "\n".join(_note_lines(sweep, found, panels, omitted=len(wanted) - len(panels)))
-    varied = join_with_and([_setting_name(sweep, path) for path, _ in sweep.vary])
-    if not current_canvas().is_returned:
-        varied = f"the {varied.removeprefix('the ')}"
+    varied = join_with_and([_name_in_title(sweep, path, values) for path, values in sweep.vary])
     add_title_and_note(figure, note, f"{sweep.name}: the effect of {varied}")
     return figure
+
+
+def _name_in_title(sweep: Sweep | ManyRuns, path: str, values: Sequence[Any]) -> str:
+    name = _setting_name(sweep, path)
+    if current_canvas().is_returned:
+        return name
+    if all(isinstance(value, bool) for value in values):  # its name is rarely a noun
+        return f"the option “{name}”"
+    return f"the {name.removeprefix('the ')}"
 
 
 def _note_lines(
@@ -168,7 +177,11 @@ def _note_lines(
     yield f"scenario {sweep.name} · {seeds} · {statistic} · sweep {sweep.digest[:8]}"
     if sweep.faults:
         yield describe_faults(sweep.faults, _MAX_FAULTS)
+    if sweep.link and not current_canvas().is_returned:
+        yield f"link: {shorten_label(sweep.link, _MAX_LINK_LENGTH)}"
     cells = [(point, point.cells[key]) for point in found for keys in panels for key in keys]
+    if any(_is_cut_at_zero(cell) for _, cell in cells):
+        yield "intervals are cut off at 0"
     if any(cell.undetected for _, cell in cells):
         yield "detection times leave out the crashes that were never detected"
     if any(cell.n < point.runs and not cell.undetected for point, cell in cells):
@@ -389,11 +402,19 @@ def _x_offset(number: int, count: int) -> float:
     return min(0.06, 0.3 / count) * (number - (count - 1) / 2)
 
 
+def _is_cut_at_zero(cell: Cell) -> bool:
+    """Return whether an image omits the negative part of an interval, in which no sample lies."""
+    if cell.interval is None or cell.has_negative or current_canvas().is_returned:
+        return False
+    return cell.interval.low < 0
+
+
 def _error_bars(points: Sequence[Point], metric: str, scale: float) -> list[list[float]]:
     below, above = [], []
     for point in points:
         cell = point.cells[metric]
         centre, interval = cell.mean or 0.0, cell.interval
-        below.append((centre - interval.low) * scale if interval else 0.0)
+        low = interval.low if interval else centre
+        below.append((centre if _is_cut_at_zero(cell) else centre - low) * scale)
         above.append((interval.high - centre) * scale if interval else 0.0)
     return [below, above]
