@@ -29,8 +29,12 @@ from splitbrain.scenarios.checks.deadlines import awaited_faults, written_end_us
 from splitbrain.scenarios.checks.failed_operations import describe_failures, has_succeeded
 from splitbrain.scenarios.checks.planned_ends import planned_healing_us
 from splitbrain.scenarios.checks.rerun_scope import scope_of
-from splitbrain.scenarios.checks.service_limits import may_have_unreachable_leader
+from splitbrain.scenarios.checks.service_limits import (
+    elects_only_by_luck,
+    may_have_unreachable_leader,
+)
 from splitbrain.scenarios.checks.tolerance import Core, default_bound_us
+from splitbrain.scenarios.model import AUTO
 from splitbrain.scenarios.process.client_settings import ClientSettings
 from splitbrain.scenarios.runs.failed_admin_operations import is_administrative
 from splitbrain.scenarios.runs.result import SERVICE_RESUMES
@@ -527,6 +531,11 @@ def _healed_at(run: RunResult, core: Core | None) -> int | None:
     # Any fault may move the leadership for good, so its end does not help such clients either.
     is_demanded = tolerance.listed_tolerance(run.scenario) != tolerance.NONE
     if is_demanded and may_have_unreachable_leader(run):
+        return None
+    # Such a Raft may stall without any fault, so one run that served without them proves nothing.
+    # A subclass has a core all the same if the bundled class serves reliably.
+    is_auto = tolerance.listed_tolerance(run.scenario) == AUTO
+    if is_auto and core is None and elects_only_by_luck(run):
         return None
     healed_us = _last_fault_over_us(run) if core is None else _last_change_us(run)
     return None if healed_us is None else max(healed_us, scope_of(run.cluster).stable_us)

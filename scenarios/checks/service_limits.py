@@ -162,6 +162,15 @@ def exceeded_limits(run: RunResult, bound_us: int) -> Iterator[str]:
             yield "the clients' timeout is too short for this latency"
 
 
+def elects_only_by_luck(run: RunResult) -> bool:
+    """Return whether Raft's election timeout can expire before a vote can come back."""
+    if not (all_options := raft_options(run)):
+        return False
+    links = [link for link in _links(run.scenario) if link is not None]
+    round_trip_us = 2 * _pace_of(run.scenario, links, []).delay_us
+    return any(round_trip_us >= options.election_timeout_us[0] for options in all_options)
+
+
 def _raft_limits(options: RaftOptions, n_nodes: int, pace: _Pace, bound_us: int) -> Iterator[str]:
     shortest_us, longest_us = options.election_timeout_us
     delay_us = pace.delay_us

@@ -111,6 +111,14 @@ def test_a_pinned_client_whose_server_has_lost_the_leadership_is_owed_nothing():
     assert result.passed and "pinned" in result.notes[0]
 
 
+@IGNORE_TIMING
+def test_a_raft_whose_timeout_expires_within_a_round_trip_owes_no_recovery():
+    crash = {"at": "1s", "for": "200ms", "crash": "n1"}
+    assert recovers.recovery_of(run("raft", crash, link="40ms")) is not None
+    # The shortest election timeout is 150 ms.
+    assert recovers.recovery_of(run("raft", crash, link="80ms")) is None
+
+
 def test_an_unknown_tolerance_is_refused():
     with pytest.raises(sb.ScenarioError, match="minority"):
         run("raft", checks=[{"recovers": {"tolerates": "minorty"}}])
