@@ -69,8 +69,6 @@ def attach(cluster: Cluster, scenario: Scenario) -> dict[str, Any]:
         monitors[ROLE_MONITOR] = RoleMonitor(cluster, optional=not is_measured)
     if cluster.recorder is not None and not is_bundled(scenario):
         monitors[STANDING_MONITOR] = StandingMonitor(cluster)
-    if is_described:
-        monitors[COMMIT_MONITOR] = CommitMonitor(cluster)
     if "gossip" in scenario.metrics:
         monitors[RUMOR_TRAFFIC] = RumorTraffic(cluster)
     if BANDWIDTH in scenario.metrics:
@@ -82,6 +80,8 @@ def attach(cluster: Cluster, scenario: Scenario) -> dict[str, Any]:
             monitor = install(cluster, _parameters(spec))
             monitors[monitor_key(spec.id, spec.parameters)] = monitor
             monitors.setdefault(display_name(spec.id, spec.parameters), monitor)  # for reports
+    if is_described:
+        monitors[COMMIT_MONITOR] = CommitMonitor(cluster)
     return monitors
 
 

@@ -290,7 +290,7 @@ def test_failure_of_another_pair_does_not_hide_that_of_the_reported_one():
 def test_earlier_outage_that_a_partition_excused_is_not_the_missed_detection():
     faults = [
         {"at": "1s", "for": "5s", "crash": "n2"},
-        {"at": "1500ms", "for": "4s", "partition": [["n3"]]},
+        {"at": "1500ms", "for": "4s", "partition": [["n1"], ["n2"], ["n3"]]},
         {"at": "12s", "crash": "n2"},
     ]
     run = sb.run(

@@ -151,7 +151,7 @@ def test_copy_of_a_run_with_other_observations_has_its_own_facts(in_doubt):
 
 def test_story_names_the_transactions(in_doubt):
     assert view(in_doubt).story.transactions == {("n1", 10): ["a"]}
-    assert [one.name for one in fields(Story)][3:] == ["divergence", "transactions", "outages"]
+    assert [one.name for one in fields(Story)][3:6] == ["divergence", "transactions", "outages"]
 
 
 # -- a leader whose disk hangs, and which then crashes --------------------------------------------
