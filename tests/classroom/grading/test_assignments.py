@@ -127,7 +127,7 @@ def test_seeded_bug_fails_its_stage_with_a_counterexample(name, bug):
         ("raft", "ignores-retries", "requests_answered"),
         ("gossip", "learns-twice", "learned_once"),
         ("gossip", "answers-late", "answered_at_once"),
-        ("gossip", "loses-publish-after-restart", "acknowledged_rumors_held"),
+        ("gossip", "loses-publish-after-restart", "delivered-to-all"),
     ],
 )
 def test_seeded_bug_violates_the_rule_of_the_handout(name, bug, rule):
@@ -137,6 +137,20 @@ def test_seeded_bug_violates_the_rule_of_the_handout(name, bug, rule):
     source = patched(name, *patch).encode()
     outcome = run_submission(Assignment(spec, assignment.files), source, Event())[stage]
     assert outcome.status == "failed" and rule in outcome.property, outcome
+
+
+@pytest.mark.slow
+def test_acknowledged_rumors_held_finds_a_discarded_rumor_without_delivered_to_all():
+    stage_name, *patch = BUGS["gossip"]["loses-publish-after-restart"]
+    assignment = load_assignment("gossip").select([stage_name])
+    (stage,) = assignment.spec.stages
+    checks = ["splitbrain.classroom.grading.checks:acknowledged_rumors_held"]
+    scenarios = [scenario | {"checks": checks} for scenario in stage.scenarios]
+    stages = [msgspec.structs.replace(stage, scenarios=scenarios)]
+    spec = msgspec.structs.replace(assignment.spec, limits=Limits(shrink_runs=0), stages=stages)
+    source = patched("gossip", *patch).encode()
+    outcome = run_submission(Assignment(spec, assignment.files), source, Event())[stage_name]
+    assert outcome.status == "failed" and "acknowledged_rumors_held" in outcome.property, outcome
 
 
 @pytest.mark.parametrize(("release", "status"), [("0.9", "passed"), ("1.0", "failed")])
