@@ -54,7 +54,7 @@ def test_the_command_draws_error_bars(scenario: Path, tmp_path: Path) -> None:
         assert done.exit_code == 0, done.output
     assert drawn[0].read_bytes() == drawn[1].read_bytes()
     text = drawn[0].read_text()
-    for shown in ("time to detect a crash (s)", "link.loss", "10%", "scenario swept · 3 seeds"):
+    for shown in ("time to detect a crash (s)", "message loss", "10%", "scenario swept · 3 seeds"):
         assert f"<!-- {shown}" in text, shown
 
 

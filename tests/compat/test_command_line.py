@@ -68,6 +68,8 @@ def test_json_output_keeps_its_keys() -> None:
     more = {"tune ping.txt --for etcd": " --detect-within 30s"}
     # Its bound suits only the former default timeout, and a violation has other keys.
     more["run slow_heartbeat.yaml"] = " --set release=0.5"
+    # Its only failing seed now replays old messages, and a campaign that holds has other keys.
+    more["campaign auto.yaml --seeds 1..2 --workers 1"] = " --set release=0.9"
     # Its replicas get about one round after the crash, so `converged` is no longer violated.
     more |= {command: " --set release=0.6" for command in expected if " lossy.yaml" in command}
     lost = {
