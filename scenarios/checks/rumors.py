@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection
-from dataclasses import replace
+from dataclasses import fields, replace
 from typing import TYPE_CHECKING
 
 from splitbrain.protocols.contract import field_of, kind_of
@@ -17,7 +17,7 @@ from splitbrain.scenarios.checks.deadlines import awaited_faults
 from splitbrain.scenarios.checks.definition import Parameters
 from splitbrain.sim.check import gossip
 from splitbrain.sim.check.evidence import Evidence, to_trace_form
-from splitbrain.sim.check.result import Result, Violated
+from splitbrain.sim.check.result import Discarded, Result, Violated
 from splitbrain.sim.units import format_duration
 
 if TYPE_CHECKING:
@@ -129,7 +129,9 @@ def _check_unlearned(run: RunResult, publication: OperationRecord, bound_us: int
         values=[rumor],
     )
     assert isinstance(violation, Violated)
-    return replace(violation, counterexample=replace(violation.counterexample, is_discarded=True))
+    found = violation.counterexample
+    discarded = Discarded(**{one.name: getattr(found, one.name) for one in fields(found)})
+    return replace(violation, counterexample=discarded)
 
 
 def _with_publication(violation: Violated, run: RunResult, rumor: str) -> Violated:

@@ -184,8 +184,6 @@ class Counterexample:
         values: The values that were lost, duplicated or disputed, as JSON data.
         summary: What happened, with the actual values. It is set if the verdict's message gives
             only the name of the anomaly.
-        is_discarded: Whether what was due has left no trace until the end of the run, so that
-            nothing suggests that it is merely late.
     """
 
     nodes: tuple[str, ...]
@@ -198,7 +196,6 @@ class Counterexample:
     keys: tuple[Any, ...] = field(default=(), repr=False, compare=False)
     values: tuple[Any, ...] = field(default=(), repr=False, compare=False)
     summary: str = field(default="", repr=False, compare=False)
-    is_discarded: bool = field(default=False, repr=False, compare=False)
 
     def to_json(self) -> dict[str, object]:
         """Return the counterexample as a JSON-serializable dict."""
@@ -222,6 +219,13 @@ class Counterexample:
                 "what": self.explanation,
             }
         )
+
+
+# This is no field of Counterexample, whose wire number hashes its fields.
+class Discarded(Counterexample):
+    """What was due has left no trace until the end, so nothing suggests that it is merely late."""
+
+    __slots__ = ()
 
 
 @dataclass(frozen=True, slots=True, eq=False)
