@@ -106,6 +106,7 @@ def _may_end_stuck(run: RunResult, record: CommitReadings) -> bool:
     """Return whether a live server is behind, and has long not advanced. This spares a campaign."""
     nodes = (run.cluster.nodes[node] for node in record.advanced_us)
     indexes = {node.id: field_of(node.process, "commit_index") for node in nodes if node.up}
+    indexes = {node: index for node, index in indexes.items() if type(index) is int}
     highest = max(indexes.values(), default=0)
     return any(
         index < highest and run.end_us - record.advanced_us[node] > _MIN_NOTED_US

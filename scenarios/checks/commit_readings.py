@@ -78,6 +78,8 @@ class CommitReadings:
             has_advanced = now is not process or now.commit_index != commit_index
             if not (has_new_role or has_advanced or (reads_log and now.log is not log)):
                 return
+            if type(now.commit_index) is not int:  # the contract of `replicated-log` reports that
+                return
             process, role, commit_index = now, now.role, now.commit_index
             log = now.log if reads_log else None
             at_us = self._cluster.now
