@@ -27,8 +27,32 @@ def sentence(pattern):
     return register
 
 
+_TIE = re.compile(r"([^;]*): (the|each|some|\d+) heartbeats? came just as the timeout expired")
+
+
+def check_ties(run, line, count):
+    """Check that the line's period has so many suspicions that ended as they began."""
+    trusted = {(row["t"], row["node"], row["peer"]) for row in run.observed("Trust")}
+    begun = [(row["t"], row["node"], row["peer"]) for row in run.observed("Suspect")]
+    ties = [one for one in begun if one in trusted and line.from_us <= one[0] <= line.to_us]
+    assert len(ties) >= (int(count) if count.isdecimal() else 1)
+
+
+def _with_length_of_zero(run, text):
+    """Reword the suspicions of a tie as the sentence that gives their length."""
+    if run.has_qos_table:
+        return text
+    if " wrongly " not in text:
+        return f"{text}, each for 0s"
+    pairs, parenthesis, times = text.partition(" (")
+    return f"{pairs} for 0s{parenthesis}{times}"
+
+
 def check_line(run, line):
     """Check a line, or else each of its clauses. Return the names of the sentences."""
+    if tie := _TIE.fullmatch(line.text):
+        check_ties(run, line, tie[2])
+        return check_line(run, line._replace(text=_with_length_of_zero(run, tie[1])))
     for name, (pattern, check) in SENTENCES.items():
         if match := pattern.fullmatch(line.text):
             check(run, line, *match.groups())
