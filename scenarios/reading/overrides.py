@@ -50,6 +50,11 @@ def format_assignment(path: str, value: object) -> str:
     return f"{path}={json.dumps(value, ensure_ascii=False)}"
 
 
+def format_setting(value: object) -> str:
+    """Format the value of a setting as a scenario would have it."""
+    return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
+
+
 def format_settings(settings: Mapping[str, Any]) -> str:
     """Format a mapping of scenario settings as text, such as ``nodes=3, link.loss=1%``."""
     return ", ".join(format_assignment(path, value) for path, value in settings.items())

@@ -6,18 +6,29 @@ whether the change is safe or loses data. It goes on checking, and the note says
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
-from typing import TYPE_CHECKING, Any
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any, Protocol
 
 from splitbrain._runtime.text import pluralize
-
-if TYPE_CHECKING:
-    from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.sim.check.result import Result
 
 _CHECK = "replicated-log"
 
 
-def broken_rule_fields(run: RunResult) -> dict[str, Any]:
+class CheckedRun(Protocol):
+    """The part of a ``RunResult`` that is read here. That class imports this module."""
+
+    @property
+    def attached(self) -> Mapping[str, Any]: ...
+    @property
+    def checks(self) -> Sequence[tuple[str, Result]]: ...
+    @property
+    def error(self) -> BaseException | None: ...
+    @property
+    def verdict(self) -> Result: ...
+
+
+def broken_rule_fields(run: CheckedRun) -> dict[str, Any]:
     """Return the fields of a run's row that `BrokenRules` reads."""
     monitor: Any = run.attached.get(_CHECK)
     if run.error is not None or not hasattr(monitor, "consequences"):
@@ -36,7 +47,7 @@ def broken_rule_fields(run: RunResult) -> dict[str, Any]:
     return fields
 
 
-def broken_rule_notes(run: RunResult) -> list[str]:
+def broken_rule_notes(run: CheckedRun) -> list[str]:
     """Say whether a guarantee broke after a rule that is none, or what a pass has left out."""
     return BrokenRules([{"verdict": run.verdict.verdict, **broken_rule_fields(run)}]).notes()
 

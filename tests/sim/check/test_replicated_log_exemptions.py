@@ -19,7 +19,7 @@ from tests.student_protocols.textbook_examples import edited
 DURABLE = "acknowledged entries are durable"
 MATCH = "match_index_is_replicated"
 BAD_DISKS = str(Path(__file__).with_name("raft_on_bad_disks.yaml"))
-PARALLEL_WRITES = "tests.protocols.consensus.raft.test_keep_alive:WritesInParallel"
+PARALLEL_WRITES = "tests.protocols.consensus.raft.parallel_writes:WritesInParallel"
 
 
 def run(server, *faults, **keys):

@@ -15,7 +15,7 @@ from splitbrain.scenarios.runner import run_scenario
 from splitbrain.search.campaign.tally import Tally, evidence_fields
 from splitbrain.sim.check.replicated_log import RULES
 from splitbrain.testing import check
-from tests.protocols.consensus.raft.test_keep_alive import WritesInParallel
+from tests.protocols.consensus.raft.parallel_writes import WritesInParallel
 
 COMMIT_MAJORITY = "committed entries are on a majority"
 ELECTION_MAJORITY = "leaders are elected by majorities"

@@ -138,12 +138,12 @@ def _find_sources(record: RunRecord) -> dict[str, dict[str, int]]:
         for operation in record.history
     }
     return {
-        text: {
+        name: {
             node: arrival.at_us
             for place, (node, arrival) in enumerate(rumor.arrivals.items())
-            if place == 0 or (node, arrival.at_us, text) in published
+            if place == 0 or (node, arrival.at_us, name) in published
         }
-        for text, rumor in record.facts.rumors.items()
+        for name, rumor in record.facts.rumors.items()
     }
 
 

@@ -24,7 +24,7 @@ from splitbrain.scenarios.model import AUTO
 from splitbrain.scenarios.reading.data_files import inline_data_files
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.reading.graphs import names_graph
-from splitbrain.scenarios.reading.overrides import format_settings, with_overrides
+from splitbrain.scenarios.reading.overrides import format_setting, format_settings, with_overrides
 from splitbrain.scenarios.runs.code_digest import code_digest, modules_named
 from splitbrain.search.campaign.errors import CampaignError as CampaignError
 from splitbrain.search.campaign.errors import check_empty as check_empty
@@ -221,8 +221,6 @@ def sweep_of(
 
 def _describe_link(link: object, varied: Sequence[str]) -> str:
     """List the settings of ``link`` that all runs share. Its loss may explain more than a fault."""
-    from splitbrain.search.campaign.sweep_text import format_setting
-
     if "link" in varied:
         return ""
     varied_keys = {path.split(".")[1] for path in varied if path.startswith("link.")}

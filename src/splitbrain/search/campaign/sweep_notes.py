@@ -12,10 +12,9 @@ from typing import Any
 
 from splitbrain._runtime.text import join_first, join_with_and
 from splitbrain.report.number_format import duration
-from splitbrain.scenarios.reading.overrides import format_settings
+from splitbrain.scenarios.reading.overrides import format_setting, format_settings
 from splitbrain.search.campaign.sweep import Sweep
 from splitbrain.search.campaign.sweep_metrics import values_by_key
-from splitbrain.search.campaign.sweep_text import format_setting
 from splitbrain.sim.campaign.result_store import Row
 
 _MAX_LISTED = 5

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import math
 import textwrap
 from collections.abc import Iterator, Mapping, Sequence
@@ -13,6 +12,7 @@ from splitbrain.report.metric_labels import Label, label_of
 from splitbrain.report.number_format import NOTHING
 from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import columns
+from splitbrain.scenarios.reading.overrides import format_setting
 from splitbrain.search.campaign.sweep_table import Point, is_constant, largest_mean
 
 _WIDTH = 100
@@ -44,11 +44,6 @@ def count_seeds(seeds: Sequence[int], found: Sequence[Point]) -> str:
 def describe_faults(faults: Sequence[str], limit: int = _MAX_FAULTS) -> str:
     """List the faults in effect, which often outweigh the varied setting; "" if there are none."""
     return f"faults: {one_line(join_first(faults, limit, '; '))}" if faults else ""
-
-
-def format_setting(value: object) -> str:
-    """Format the value of a setting as a scenario would have it."""
-    return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
 
 
 def summary_lines(

@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain._runtime.text import join_with_and, pluralize
 from splitbrain.report.metric_labels import Label, label_of
+from splitbrain.scenarios.reading.overrides import format_setting
 from splitbrain.sim.units import (
     UnitError,
     parse_bandwidth,
@@ -164,7 +165,9 @@ def _name_in_title(sweep: Sweep | ManyRuns, path: str, values: Sequence[Any]) ->
         return name
     if all(isinstance(value, bool) for value in values):  # its name is rarely a noun
         return f"the option “{name}”"
-    return f"the {name.removeprefix('the ')}"
+    section, *rest = path.split(".")
+    is_whole_fault = section == "faults" and len(rest) == 1  # its name needs no article
+    return name if is_whole_fault else f"the {name}"
 
 
 def _note_lines(
@@ -342,7 +345,6 @@ def _setting_name(sweep: Sweep | ManyRuns, path: str) -> str:
 
 
 def _value_label(value: object) -> str:
-    from splitbrain.search.campaign.sweep_text import format_setting
 
     return truncate_label(format_setting(value), _MAX_LABEL_LENGTH)
 
@@ -391,7 +393,6 @@ def _parse_quantities(values: Sequence[Any]) -> list[float]:
 
 
 def _line_label(settings: Mapping[str, Any], first: str) -> str:
-    from splitbrain.search.campaign.sweep_text import format_setting
 
     others = (path for path in settings if path != first)
     return ", ".join(f"{short_path(path)}={format_setting(settings[path])}" for path in others)

@@ -23,11 +23,11 @@ from splitbrain.protocols.consensus.raft.messages import (
 from splitbrain.protocols.consensus.raft.options import RaftOptions
 from splitbrain.protocols.consensus.raft.server import RaftServer, Role
 from splitbrain.protocols.consensus.raft.state import QuorumDue
-from splitbrain.protocols.seeded_bugs.raft.storage import EntriesOvertakeDisk
 from splitbrain.protocols.step import CancelTimer, Send, SetTimer, snapshot
 from splitbrain.scenarios.loader import from_value, load_scenario
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.cluster.early_messages import EarlySends
+from tests.protocols.consensus.raft.parallel_writes import WritesInParallel
 from tests.protocols.consensus.raft.single_server import WAIT, accept, elected, fire, hear, server
 
 # -- the rules ------------------------------------------------------------------------------------
@@ -246,30 +246,6 @@ class LeaksTerm(RaftServer):
     @sb.on(EarlyKeepAlive)
     def receive_early_keep_alive(self, ctx, src, m):
         self.receive_keep_alive(ctx, src, m)
-
-
-@sb.message
-class Stored:
-    """A leader's note to itself. It waits for the disk, and so tells what has been written."""
-
-    term: int
-    index: int
-
-
-class WritesInParallel(EntriesOvertakeDisk):
-    """Dissertation §10.2.1, done right: the leader's match index is what its disk has."""
-
-    def append_entry(self, ctx, command):
-        stored = self.match_index[self.me]
-        super().append_entry(ctx, command)
-        self.match_index = self.match_index.set(self.me, stored)
-        ctx.send(self.me, Stored(self.current_term, self.last_index))
-
-    @sb.on(Stored)
-    def receive_stored(self, ctx, src, m):
-        if self.role is Role.LEADER and m.term == self.current_term:
-            self.match_index = self.match_index.set(src, max(m.index, self.match_index[src]))
-            self.advance_commit_index(ctx)
 
 
 @sb.message(depends_on=("current_term",))
