@@ -138,12 +138,12 @@ def _find_sources(record: RunRecord) -> dict[str, dict[str, int]]:
         for operation in record.history
     }
     return {
-        name: {
+        rumor_key: {
             node: arrival.at_us
             for place, (node, arrival) in enumerate(rumor.arrivals.items())
-            if place == 0 or (node, arrival.at_us, name) in published
+            if place == 0 or (node, arrival.at_us, rumor_key) in published
         }
-        for name, rumor in record.facts.rumors.items()
+        for rumor_key, rumor in record.facts.rumors.items()
     }
 
 
