@@ -16,8 +16,9 @@ from benchmarks._paired import machine
 
 
 def modules() -> list[str]:
-    """List the benchmark modules in alphabetical order. The subpackages are separate commands."""
-    found = (m.name for m in pkgutil.iter_modules(benchmarks.__path__) if not m.ispkg)
+    """List the benchmark modules in alphabetical order. Most subpackages are separate commands."""
+    found = [m.name for m in pkgutil.iter_modules(benchmarks.__path__) if not m.ispkg]
+    found.append("changes")
     return sorted(name for name in found if not name.startswith("_"))
 
 

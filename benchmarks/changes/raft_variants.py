@@ -172,12 +172,14 @@ class Variant(NamedTuple):
     Attributes:
         nodes: The size of the cluster to which the label applies.
         excepted: The rules that it breaks by design, for the ``except`` of ``replicated-log``.
+        needs_more_than_majority: Whether it may rightly stall although a majority is connected.
     """
 
     server: Callable[..., RaftServer]
     is_safe: bool
     nodes: int
     excepted: tuple[str, ...] = ()
+    needs_more_than_majority: bool = False
 
     @property
     def name(self) -> str:
@@ -194,6 +196,16 @@ class Variant(NamedTuple):
         """The entry of a scenario's ``checks`` that leaves out the excepted rules."""
         return {"replicated-log": {"except": list(self.excepted)}}
 
+    @property
+    def under_nemesis(self) -> dict[str, Any]:
+        """A short scenario with generated faults, and with the lines that this variant needs."""
+        checks = ["auto", self.check]
+        if self.needs_more_than_majority:
+            checks.append({"recovers": {"tolerates": "none"}})
+        parameters = read_raw("hunt-bare-raft")["parameters"]
+        system = {"protocol": self.path, "nodes": self.nodes, "parameters": parameters}
+        return {**system, "nemesis": "auto", "checks": checks}
+
     def scenario(self, *, strict: bool = False) -> Scenario:
         """Load ``hunt-bare-raft`` for this variant. With ``strict``, no rule is excepted."""
         checks = ["replicated-log" if strict else self.check, "linearizable"]
@@ -206,16 +218,30 @@ _ELECTION_MAJORITY = "leaders are elected by majorities"
 
 VARIANTS = (
     Variant(Careless, is_safe=False, nodes=5, excepted=(_COMMIT_MAJORITY,)),
-    Variant(Flexible, is_safe=True, nodes=5, excepted=(_COMMIT_MAJORITY,)),
+    Variant(
+        Flexible, is_safe=True, nodes=5, excepted=(_COMMIT_MAJORITY,), needs_more_than_majority=True
+    ),
     Variant(HalfCommits, is_safe=True, nodes=4, excepted=(_COMMIT_MAJORITY,)),
-    Variant(Weighted, is_safe=True, nodes=5, excepted=(_COMMIT_MAJORITY, _ELECTION_MAJORITY)),
+    Variant(
+        Weighted,
+        is_safe=True,
+        nodes=5,
+        excepted=(_COMMIT_MAJORITY, _ELECTION_MAJORITY),
+        needs_more_than_majority=True,
+    ),
     Variant(Everywhere, is_safe=True, nodes=5),
     Variant(OwnTerms, is_safe=True, nodes=5, excepted=(_ELECTION_MAJORITY,)),
     Variant(SpecMatch, is_safe=True, nodes=3, excepted=("match is monotone",)),
     Variant(
         SpecCommit, is_safe=True, nodes=3, excepted=("applied ≤ committed", "commit is monotone")
     ),
-    Variant(FollowersOnly, is_safe=True, nodes=5, excepted=("own match = last index",)),
+    Variant(
+        FollowersOnly,
+        is_safe=True,
+        nodes=5,
+        excepted=("own match = last index",),
+        needs_more_than_majority=True,
+    ),
     Variant(FollowerCommits, is_safe=True, nodes=3),
     Variant(DurableCommit, is_safe=True, nodes=5),
 )
