@@ -48,7 +48,7 @@ class Guarantee:
 
     @property
     def written_options(self) -> dict[str, Any]:
-        """All options of its entry in ``checks``."""
+        """The options that ``auto`` writes for this check in ``checks``."""
         options = dict(self.options)
         if self.detector:
             options["detector"] = self.detector

@@ -32,8 +32,10 @@ def detector_parameters(protocol: Protocol, written: object = None) -> dict[str,
     keeps_default = is_bundled or default_of_class == spec_of(PushHeartbeat).params["detectors"]
     default: Mapping[str, Any] = {"fixed": {}} if keeps_default else {}
     detectors = written or protocol.defaults.get("detectors", default)
+    if not isinstance(detectors, Mapping):
+        detectors = {}
     found = {}
-    for detector, options in detectors.items() if isinstance(detectors, Mapping) else ():
+    for detector, options in detectors.items():
         kind = str(options.get("use", detector) if isinstance(options, Mapping) else detector)
         if kind in KINDS:
             _, defaults = KINDS[kind]

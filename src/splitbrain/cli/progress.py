@@ -79,7 +79,9 @@ def _lines_even_if_slow(label: str, what: str) -> Iterator[Report]:
 
     The callback could not do that: in a large cluster, its first call may come after minutes.
     """
-    print_quarters, began_s, percent = _lines(label, what=what), time.monotonic(), 0
+    print_quarters = _lines(label, what=what)
+    began_s = time.monotonic()
+    percent = 0
 
     def report(now: int, end: int) -> None:
         nonlocal percent

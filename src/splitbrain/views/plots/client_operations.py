@@ -139,7 +139,8 @@ def draw_latencies(axes: Axes, run: RunView, out: Unavailability, *, letters: bo
             size = 2.2 if kind == "ok" else 4.5
             label = OUTCOME_NAMES[kind]
             if run.is_fitted:
-                size, label = max(size, 3.5), f"{label} ({len(_completion_times(run, kind)):,})"
+                size = max(size, 3.5)
+                label = f"{label} ({len(_completion_times(run, kind)):,})"
             axes.plot(x, y, marker, color=outcome_colour(run, kind), markersize=size, label=label)
             latencies += y
     axes.set_ylabel("latency, ms")

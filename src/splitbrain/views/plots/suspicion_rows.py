@@ -159,7 +159,8 @@ def _add_legend(
     for ground, look in LOOKS.items():
         if ground in drawn or ground in counts:
             label = f"{look.label} ({counts[ground]:,})" if counts[ground] else look.label
-            bar, tick = Patch(**_bar_style(look)), Line2D([], [], **_tick_style(look))
+            bar = Patch(**_bar_style(look))
+            tick = Line2D([], [], **_tick_style(look))
             handles[label] = (tick, bar) if ground in with_ticks else bar
     if handles:
         legend_above(
