@@ -257,12 +257,12 @@ def test_pages_that_the_code_names_exist() -> None:
     assert broken == []
 
 
-NAMED_RELEASE = re.compile(r'(?i:releases?:? "?|since |before )0\.\d+(?!\d| ?(?:s|ms|%)\b)')
+NAMED_RELEASE = re.compile(r'(?i:releases?:? "?|since |before )\d\.\d+(?!\d| ?(?:s|ms|%)\b)')
 
 
 def test_only_the_compatibility_page_names_releases() -> None:
-    examples = {path.parent.name: path.read_text("utf-8") for path in ROOT.glob("examples/*/*.md")}
-    texts = [*PAGES.items(), *examples.items()]
+    others = [*ROOT.glob("examples/*/*.md"), *ROOT.glob("benchmarks/*.md")]
+    texts = [*PAGES.items(), *((str(path), path.read_text("utf-8")) for path in others)]
     assert [name for name, text in texts if NAMED_RELEASE.search(text)] == ["compatibility"]
 
 
