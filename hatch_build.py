@@ -1,7 +1,10 @@
-"""The build hook that generates the forwarding modules and type stubs of former module paths."""
+"""The build hook, which generates the former module paths and adapts the READMEs to the wheel."""
 
 from __future__ import annotations
 
+import os
+import posixpath
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -10,12 +13,35 @@ from typing import Any
 
 from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 
+PACKAGE = "src/splitbrain"
+SOURCE_FOLDERS = (PACKAGE, "protocols", "sim", "scenarios", "grpc_demo")
+LINK_PATH = re.compile(r"(?<=\]\()\.\./[^)#]*")
+"""The path of a Markdown link that leaves its folder. The other links stay right in the wheel."""
 
-class FormerPathsHook(BuildHookInterface):
+
+def installed_path(path: str) -> str:
+    """Return where a path of the checkout lies in the wheel."""
+    return f"splitbrain/{path.removeprefix(PACKAGE + '/')}"
+
+
+def with_installed_links(text: str, readme: str) -> str:
+    """Adapt a README's links to the wheel, where the top-level folders are inside the package."""
+    folder = posixpath.dirname(readme)
+    installed_folder = posixpath.dirname(installed_path(readme))
+
+    def relink(link: re.Match[str]) -> str:
+        target = posixpath.normpath(posixpath.join(folder, link[0]))
+        return posixpath.relpath(installed_path(target), installed_folder)
+
+    return LINK_PATH.sub(relink, text)
+
+
+class BuildHook(BuildHookInterface):
     """Generates into the checkout for an editable installation, and outside it for a wheel."""
 
     def initialize(self, version: str, build_data: dict[str, Any]) -> None:
         self._output = TemporaryDirectory()
+        self._readmes = TemporaryDirectory()
         command = [sys.executable, "-B", "-E", "-m", "splitbrain._compat.generate"]
         if version == "editable":
             # Omit the path line: only a wheel has that folder, and Python 3.15 would warn.
@@ -27,7 +53,24 @@ class FormerPathsHook(BuildHookInterface):
         else:
             command.append(self._output.name)
             build_data["force_include"][self._output.name] = "splitbrain"
+            build_data["force_include"].update(self._write_readmes())
         subprocess.run(command, cwd=Path(self.root, "src"), check=True)
+
+    def _write_readmes(self) -> dict[str, str]:
+        """Write the adapted READMEs of the source, and return each file's path in the wheel."""
+        written = {}
+        for folder in SOURCE_FOLDERS:
+            for parent, _, names in os.walk(Path(self.root, folder)):  # skips symbolic links
+                if "README.md" in names:
+                    original = Path(parent, "README.md")
+                    readme = original.relative_to(self.root).as_posix()
+                    text = with_installed_links(original.read_text(encoding="utf-8"), readme)
+                    copy = Path(self._readmes.name, readme)
+                    copy.parent.mkdir(parents=True, exist_ok=True)
+                    copy.write_text(text, encoding="utf-8", newline="\n")
+                    written[str(copy)] = installed_path(readme)
+        return written
 
     def finalize(self, version: str, build_data: dict[str, Any], artifact_path: str) -> None:
         self._output.cleanup()
+        self._readmes.cleanup()

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import ast
-import posixpath
 import re
 import shutil
 import sys
@@ -18,7 +17,7 @@ from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 from packaging.version import Version
 
-from tests.docs.manual import FENCE
+from tests.docs.links import dead_links, relative_links
 from tests.installation import PIP, ROOT, all_commands, built_wheel, core_environment, must, run
 
 pytestmark = pytest.mark.moderate
@@ -127,6 +126,7 @@ def test_the_wheel_has_one_package_and_the_compatibility_aliases(members: list[s
     tests = [name for name in members if "/test_" in name]
     assert tests == ["splitbrain/examples/test_properties.py"]
     assert not [name for name in members if name.endswith(".pyc")]
+    assert len(set(members)) == len(members)
 
 
 @slow
@@ -145,23 +145,15 @@ def test_the_wheel_holds_every_source_and_data_file(members: list[str]) -> None:
     assert inside - set(members) == set()
 
 
-def links_of_the_manual(wheel: Path) -> set[str]:
-    """Return the target of each relative link in the wheel's manual and in its examples."""
-    targets = set()
-    with zipfile.ZipFile(wheel) as archive:
-        for name in archive.namelist():
-            if re.fullmatch(r"splitbrain/(docs|examples)/.*\.md", name):
-                prose = FENCE.sub("", archive.read(name).decode())
-                for link in re.findall(r"\]\(([^):#]+)(?:#[^)]*)?\)", prose):
-                    targets.add(posixpath.normpath(posixpath.join(name, "..", link)))
-    return targets
-
-
 @slow
-def test_the_installed_manual_has_no_dead_link(wheel: Path, members: list[str]) -> None:
-    targets = links_of_the_manual(wheel)
-    assert "splitbrain/examples/scripts/raft.py" in targets
-    assert targets - set(members) == set()
+def test_no_page_of_the_wheel_has_a_dead_link(wheel: Path, tmp_path: Path) -> None:
+    with zipfile.ZipFile(wheel) as archive:
+        archive.extractall(tmp_path)
+    pages = sorted(tmp_path.rglob("*.md"))
+    dead = [(str(page.relative_to(tmp_path)), link) for page in pages for link in dead_links(page)]
+    assert dead == []
+    assert "../docs/raft.md" in relative_links(tmp_path / "splitbrain/protocols/README.md")
+    assert "docs/architecture.md#layers" in relative_links(tmp_path / "splitbrain/README.md")
 
 
 @slow

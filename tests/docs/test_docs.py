@@ -29,8 +29,8 @@ from splitbrain.cli import main
 from splitbrain.scenarios.loader import library
 from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS
 from tests.docs.guides import GUIDES, ONLY_LONG
+from tests.docs.links import anchors, dead_links
 from tests.docs.manual import (
-    FENCE,
     PAGES,
     ROOT,
     blocks,
@@ -220,11 +220,6 @@ def test_examples_import_only_public_modules() -> None:
         assert set(packages) <= {"protocols", "testing"}, page
 
 
-def anchors(page: Path) -> list[str]:
-    headings = re.findall(r"^#+ (.+)", FENCE.sub("", page.read_text("utf-8")), re.MULTILINE)
-    return [re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings]
-
-
 @pytest.mark.slow
 def test_links_and_anchors_exist() -> None:
     others = [*ROOT.glob("C*.md"), *ROOT.glob("benchmarks/*.md"), ROOT / "tests/README.md"]
@@ -232,11 +227,7 @@ def test_links_and_anchors_exist() -> None:
     others += [ROOT / name / "README.md" for name in packages]
     others += [ROOT / "src/splitbrain/README.md", *ROOT.glob("src/splitbrain/*/README.md")]
     for page in (*pages(), *others, *ROOT.glob("examples/*/README.md")):
-        for link in re.findall(r"\]\(([^):]*)\)", FENCE.sub("", page.read_text("utf-8"))):
-            assert link, page.name
-            path, _, anchor = link.partition("#")
-            target = page.parent / path if path else page
-            assert target.exists() and (not anchor or anchor in anchors(target)), (page.name, link)
+        assert dead_links(page) == [], page
 
 
 @pytest.mark.slow
