@@ -38,6 +38,14 @@ def has_auto(checks: object) -> bool:
     return checks == AUTO or (isinstance(checks, list | tuple) and AUTO in checks)
 
 
+def split_entry(entry: object) -> tuple[str, Any]:
+    """Return the id and the parameters of an entry of ``checks``, which may be invalid."""
+    if isinstance(entry, Mapping) and len(entry) == 1:
+        ((name, options),) = entry.items()
+        return name, {} if options is None else options
+    return str(entry), {}
+
+
 def failure_domains(topology: Topology) -> dict[str, dict[str, tuple[NodeId, ...]]]:
     """Return a topology's racks, zones and regions with their nodes, for use as fault targets."""
     return {

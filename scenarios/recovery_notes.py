@@ -84,8 +84,7 @@ def _why_outage_is_allowed(run: RunResult) -> str:
 
 
 def _has_unchecked_lasting_faults(run: RunResult) -> bool:
-    is_demanded = tolerance.listed_tolerance(run.scenario) != tolerance.NONE
-    if not (is_demanded and recovers.is_enabled(run.scenario)):
+    if not (tolerance.demands_majority_service(run.scenario) and recovers.is_enabled(run.scenario)):
         return False
     has_lasting = any(record.acted for record in lasting_records(run))
     return has_lasting and recovers.recovery_of(run) is None

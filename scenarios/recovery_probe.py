@@ -313,9 +313,7 @@ class RecoveryProbe:
             scope_of(run.cluster).stable_us = scope_of(first.cluster).stable_us
             self._advance(run)
             result = replace(run.result(), scenario=first.scenario, checks=list(self._checks))
-            result.metrics, result.situations = first.metrics, first.situations
-            result.skipped_metrics, result.wall_s = first.skipped_metrics, first.wall_s
-            run.cluster.warnings[:] = first.cluster.warnings
+            copy_measurements(first, result)
             for rule, why in first.cluster.inconclusive.items():
                 if rule != UNREAD:
                     run.cluster.inconclusive[rule] = why
@@ -435,6 +433,15 @@ def _copy_of_process(live: Any) -> Any:
     for part in spec_of(type(live)).inner:
         setattr(process, part, _copy_of_process(getattr(live, part)))
     return process
+
+
+def copy_measurements(first: RunResult, extended: RunResult) -> None:
+    """Give an extended run the metrics, coverage and warnings of the run that it repeats."""
+    extended.metrics = first.metrics
+    extended.skipped_metrics = first.skipped_metrics
+    extended.situations = first.situations
+    extended.wall_s = first.wall_s
+    extended.cluster.warnings[:] = first.cluster.warnings
 
 
 def without_checks(scenario: Scenario) -> Scenario:

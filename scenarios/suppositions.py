@@ -51,7 +51,7 @@ class _Wait(NamedTuple):
 def suppositions_of(run: RunResult) -> Iterator[Supposition]:
     """Yield the suppositions that a finished run calls for, beginning with the longest wait."""
     scenario = run.scenario
-    if tolerance.listed_tolerance(scenario) == tolerance.NONE or not recovers.is_enabled(scenario):
+    if not (tolerance.demands_majority_service(scenario) and recovers.is_enabled(scenario)):
         return
     # A SimPy process would inject its faults again, with their ends.
     if scenario.simpy or scenario.traffic is None or run.verdict.verdict == "violated":
@@ -63,13 +63,9 @@ def suppositions_of(run: RunResult) -> Iterator[Supposition]:
         yield _suppose(run, records, wait.at_us)
 
 
-def _in_force(records: Sequence[FaultRecord], at_us: int) -> list[FaultRecord]:
-    """Return the faults that keep nodes stopped or links cut at a time."""
-    return [
-        record
-        for record in records
-        if record.acted and can_last(record.fault) and record.is_in_force(at_us)
-    ]
+def _blocking(records: Sequence[FaultRecord]) -> list[FaultRecord]:
+    """Return the faults that have stopped nodes or cut links."""
+    return [record for record in records if record.acted and can_last(record.fault)]
 
 
 def _waits(run: RunResult, records: Sequence[FaultRecord]) -> Iterator[_Wait]:
@@ -77,12 +73,12 @@ def _waits(run: RunResult, records: Sequence[FaultRecord]) -> Iterator[_Wait]:
     assert run.scenario.traffic is not None
     timeout_us = run.scenario.traffic.options.timeout_us
     end_us = run.startup_us + run.scenario.duration_us  # without any extension
-    blocking = [record for record in records if record.acted and can_last(record.fault)]
+    blocking = _blocking(records)
     changes_us = {record.began_us for record in blocking}
     changes_us |= {min(end_us, r.ended_us) for r in blocking if r.ended_us is not None}
     for from_us, until_us in pairwise(sorted(changes_us)):
         at_us = until_us - 1
-        in_force = _in_force(blocking, at_us)
+        in_force = [record for record in blocking if record.is_in_force(at_us)]
         if at_us - from_us < timeout_us or all(record.ended_us is None for record in in_force):
             continue
         core = tolerance.find_core(run, Damage.at(run, at_us, in_force))
@@ -112,7 +108,7 @@ def _unserved_us(run: RunResult, core: tolerance.Core, from_us: int, at_us: int)
 def _suppose(run: RunResult, records: Sequence[FaultRecord], at_us: int) -> Supposition:
     """Build the supposition in which the faults that are in force at ``at_us`` last."""
     original = run.scenario
-    lasting = {record.index for record in _in_force(records, at_us)}
+    lasting = {record.index for record in _blocking(records) if record.is_in_force(at_us)}
     faults = []
     calm_us = at_us  # when the other faults are over
     for record in records:

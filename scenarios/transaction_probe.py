@@ -26,10 +26,23 @@ from splitbrain._runtime.text import join_first, join_with_and
 from splitbrain.protocols.values import MINUTE, MS, NodeId
 from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
-from splitbrain.scenarios.checks.owed_transactions import Demand, OwedTransactions, exclusions
+from splitbrain.scenarios.checks.owed_transactions import (
+    Demand,
+    OwedTransactions,
+    decision_timeouts_us,
+    exclusions,
+)
 from splitbrain.scenarios.checks.violation_kinds import error_as_violation
 from splitbrain.scenarios.model import Scenario
-from splitbrain.scenarios.recovery_probe import Body, Execute, Simulation, silence, without_checks
+from splitbrain.scenarios.recovery_probe import (
+    Body,
+    Execute,
+    Simulation,
+    copy_measurements,
+    silence,
+    without_checks,
+)
+from splitbrain.scenarios.runs.fault_entries import name_fault
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.cluster import Cluster, OperationRecord
@@ -96,11 +109,8 @@ class TransactionProbe:
         self.delivered_count: int = (first.probe or first.cluster).delivered_count
         self._execute = execute
         self._execute_without_faults = execute_without_faults
-        # In this time, a coordinator decides and a participant learns of it.
         processes = (first.cluster.nodes[node].process for node in first.scenario.nodes)
-        self._timeouts_us: int = max(
-            node.vote_timeout_us + node.inquire_us + node.resend_us for node in processes
-        )
+        self._timeouts_us = max(map(decision_timeouts_us, processes))
         default_bound_us = max(MINUTE, _TIMEOUTS_IN_BOUND * self._timeouts_us)
         self._bound_us = recovers.listed_bound_us(first.scenario) or default_bound_us
 
@@ -116,10 +126,10 @@ class TransactionProbe:
             return _unchecked(first, why)
 
         result, extension = self._simulate(bare=None)  # with the caller's trace and hook
-        result.scenario, result.checks, result.probe = first.scenario, list(first.checks), self
-        result.metrics, result.situations = first.metrics, first.situations
-        result.skipped_metrics, result.wall_s = first.skipped_metrics, first.wall_s
-        result.cluster.warnings[:] = first.cluster.warnings
+        result.scenario = first.scenario
+        result.checks = list(first.checks)
+        result.probe = self
+        copy_measurements(first, result)
         if extension.error is not None:
             result.error = extension.error
             result.checks = [error_as_violation(extension.error, result.end_us)]
@@ -230,11 +240,8 @@ class TransactionProbe:
     def _describe_longer_run(self) -> str:
         """Name the extension by what it has left out, since it may not commit with that."""
         first = self.first
-        left_out = [
-            f"the {record.fault.noun} at {format_duration(record.began_us)}"
-            for record in first.fault_records
-            if record.fault.is_background
-        ]
+        faults = (record.fault for record in first.fault_records)
+        left_out = [name_fault(fault) for fault in faults if fault.is_background]
         if first.scenario.has_lossy_links:
             left_out.insert(0, "loss")
         return f"a longer run without {join_with_and(left_out)}" if left_out else "a longer run"

@@ -67,13 +67,6 @@ def _may_affect(record: FaultRecord, one: str, other: str) -> bool:
     if record.fault.affects in ("clock", "speed", "disk") and usage.targets:
         nodes = (*usage.targets, *(usage.exposed or ()))
         return one in nodes or other in nodes
-    if usage.groups:
-        sides_with_only_one = sum((one in side) != (other in side) for side in usage.groups)
-        return sides_with_only_one == 2
-    links = [usage.link_ends] if usage.link_ends else usage.blocked
-    if not links:
+    if not (usage.groups or usage.blocked or usage.link_ends):
         return True
-    return any(
-        (one in senders and other in receivers) or (other in senders and one in receivers)
-        for senders, receivers in links
-    )
+    return usage.cuts(one, other) or usage.cuts(other, one)

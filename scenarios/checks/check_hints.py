@@ -9,10 +9,12 @@ from functools import cached_property
 
 from splitbrain.scenarios.checks.bound_hints import bound_origin, with_bound_key
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
+from splitbrain.scenarios.checks.definition import requires_bound
 from splitbrain.scenarios.checks.guarantees import MAIN_RULES, name_guarantee
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.checks.suitable import suitable_checks
 from splitbrain.scenarios.model import AUTO
+from splitbrain.scenarios.process.class_loading import is_bundled_protocol
 from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
 from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.process.plugins import installed_plugins
@@ -131,8 +133,7 @@ class CheckHints:
 
     @property
     def _is_bundled(self) -> bool:
-        modules = (cls.__module__ for cls in self.kinds.classes)
-        return all(module.startswith("splitbrain.protocols.") for module in modules)
+        return all(map(is_bundled_protocol, self.kinds.classes))
 
     @property
     def _why_auto_is_refused(self) -> str:
@@ -147,7 +148,8 @@ class CheckHints:
         if not usual or self._is_bundled:  # a bundled protocol's scenarios show what it promises
             return why
         entries = [
-            {name: {"bound": _EXAMPLE_BOUND}} if _needs_bound(name) else name for name in usual
+            {name: {"bound": _EXAMPLE_BOUND}} if requires_bound(CHECKS[name]) else name
+            for name in usual
         ]
         example = f"{why} that yours promises, such as `checks: {format_flow(entries)}`"
         return f"{example}, with your own time bounds" if entries != usual else example
@@ -177,7 +179,7 @@ class CheckHints:
         similar = self._similar_checks(name)
         fitting = [check for check in similar if _takes(check, given)]
         question = f"did you mean {' or '.join(map(repr, fitting or similar))}?" if similar else ""
-        needs_bound = len(fitting) == 1 and _needs_bound(fitting[0])
+        needs_bound = len(fitting) == 1 and requires_bound(CHECKS[fitting[0]])
         if not fitting or not isinstance(given, Mapping) or not (given or needs_bound):
             return question
         lines = (_entry_hint(check, given, needs_bound) for check in fitting)
@@ -211,10 +213,6 @@ class CheckHints:
         return (with_rule or qualified or related or (own if len(own) == 1 and is_guess else []))[
             :3
         ]
-
-
-def _needs_bound(check: str) -> bool:
-    return CHECKS[check].parameters.get("bound_us", 0) is None
 
 
 def _takes(check: str, given: object) -> bool:

@@ -17,6 +17,7 @@ from splitbrain.protocols.contract import declaration_of, field_of
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.deadlines import stable_from as stable_from
+from splitbrain.scenarios.process.class_loading import is_bundled_protocol
 from splitbrain.sim.check.node_stops import collect_stops, spans_by_node
 from splitbrain.sim.check.rumors import Rumor, collect_rumors
 from splitbrain.sim.check.stream import NodeEvent, Record
@@ -50,7 +51,7 @@ def only_spreads_data(scenario: Scenario) -> bool:
 
 def is_bundled(scenario: Scenario) -> bool:
     """Return whether all nodes run bundled protocols, which are known to emit what checks read."""
-    return all(cls.__module__.startswith("splitbrain.protocols.") for cls in scenario.kinds.classes)
+    return all(map(is_bundled_protocol, scenario.kinds.classes))
 
 
 def declared_detectors(parameters: Mapping[str, Any]) -> list[str]:

@@ -10,7 +10,7 @@ from splitbrain._runtime.text import join_with_and
 from splitbrain.scenarios.checks.connectivity import Damage, can_last, lasting_records
 from splitbrain.scenarios.checks.deadlines import awaited_faults, endless_faults, stable_from
 from splitbrain.scenarios.checks.service_limits import is_raft
-from splitbrain.scenarios.checks.tolerance import NONE, listed_tolerance
+from splitbrain.scenarios.checks.tolerance import demands_majority_service
 from splitbrain.scenarios.traffic.client_nodes import NodeTraffic
 from splitbrain.scenarios.traffic.spec import Traffic
 from splitbrain.sim.check.evidence import Evidence
@@ -74,7 +74,7 @@ def with_deadline_advice(
 
 def _advice_on_tolerated_fault(run: RunResult) -> str:
     """Lead to ``recovers``, because an end of the fault could hide a stall."""
-    if listed_tolerance(run.scenario) == NONE:
+    if not demands_majority_service(run.scenario):
         return "to check service while it lasts, use `checks: auto`; or give it an end"
     return "remove this check, and leave such a fault to `recovers`; or give it an end"
 

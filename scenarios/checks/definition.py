@@ -65,6 +65,11 @@ class Check:
     parsers: Mapping[str, Callable[[object], object]] = field(default_factory=dict)
 
 
+def requires_bound(check: Check) -> bool:
+    """Return whether a check has a parameter ``bound`` without a default."""
+    return check.parameters.get("bound_us", 0) is None
+
+
 def display_name(check: str, parameters: Parameters) -> str:
     """Return a check's display name: its id, plus the function for a custom invariant."""
     return str(CheckName(check, parameters.get("that")))

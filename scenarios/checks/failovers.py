@@ -18,10 +18,10 @@ from itertools import zip_longest
 from typing import TYPE_CHECKING
 
 from splitbrain.protocols.process_state import field_names
+from splitbrain.protocols.standing import role_of
 from splitbrain.scenarios.checks.run_facts import facts_of
 from splitbrain.sim.check.elections import Leadership, term_or_ballot_of
 from splitbrain.sim.check.step_watchers import add_after_step_callback
-from splitbrain.sim.cluster.roles import role_of
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -164,7 +164,7 @@ class _Group:
             return False
         for fault in self._faults:
             if fault.is_in_force(at_us):
-                unreached |= _separated_from(leader, fault)
+                unreached.update(voter for voter in voters if _separates(fault, leader, voter))
         return 2 * sum(voter not in unreached for voter in voters) > len(voters)
 
     def _other_fault_us(self, tenure: Leadership) -> int | None:
@@ -193,15 +193,9 @@ class _Group:
         return lost_us if was_asked else None
 
 
-def _separated_from(node: str, fault: FaultRecord) -> set[str]:
-    """Return the nodes that a partition keeps from ``node``, in either direction."""
-    sides = fault.usage.groups
-    separated: set[str] = set()
-    if any(node in side for side in sides):
-        separated.update(other for side in sides if node not in side for other in side)
-    for senders, unreachable in fault.usage.blocked:
-        if node in senders:
-            separated.update(unreachable)
-        if node in unreachable:
-            separated.update(senders)
-    return separated - {node}
+def _separates(fault: FaultRecord, one: str, other: str) -> bool:
+    """Return whether a fault is a partition that keeps two nodes apart, in either direction."""
+    usage = fault.usage
+    if one == other or usage.link_ends is not None:
+        return False
+    return usage.cuts(one, other) or usage.cuts(other, one)

@@ -15,11 +15,20 @@ from typing import Any, NamedTuple
 from splitbrain.protocols.commit.transactions import Transact, shard_of
 from splitbrain.protocols.values import Map, NodeId
 from splitbrain.scenarios.checks.connectivity import Damage, lasting_records
+from splitbrain.scenarios.runs.fault_entries import name_fault
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.faults.faults import Restart
 from splitbrain.sim.node_lists import format_nodes
-from splitbrain.sim.units import format_duration
+
+
+def decision_timeouts_us(process: Any) -> int:
+    """Return the sum of the timeouts that can pass before a participant learns the decision.
+
+    The coordinator waits for the votes. A participant then asks for the decision, or the
+    coordinator sends it again.
+    """
+    return int(process.vote_timeout_us + process.inquire_us + process.resend_us)
 
 
 def exclusions(run: RunResult, latest_us: int) -> Iterator[str]:
@@ -35,7 +44,7 @@ def exclusions(run: RunResult, latest_us: int) -> Iterator[str]:
     lasting = {record.index for record in lasting_records(run)}
     for record in run.fault_records:
         fault = record.fault
-        name = f"the {fault.noun} at {format_duration(record.began_us)}"
+        name = name_fault(fault)
         changes_options = isinstance(fault, Restart) and fault.parameters is not None
         if changes_options or fault.acts_at_restart or fault.affects == "identity":
             yield f"{name} may have changed a node for good"

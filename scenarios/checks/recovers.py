@@ -37,6 +37,7 @@ from splitbrain.scenarios.checks.tolerance import Core, default_bound_us
 from splitbrain.scenarios.model import AUTO
 from splitbrain.scenarios.process.client_settings import ClientSettings
 from splitbrain.scenarios.runs.failed_admin_operations import is_administrative
+from splitbrain.scenarios.runs.fault_entries import name_fault
 from splitbrain.scenarios.runs.result import SERVICE_RESUMES
 from splitbrain.scenarios.runs.supposed_faults import supposing_clause
 from splitbrain.scenarios.traffic.schedule import ClientLoops
@@ -479,7 +480,7 @@ def is_enabled(scenario: Scenario) -> bool:
     """Return whether a scenario has the check, listed or implicit."""
     if (bound_us := listed_bound_us(scenario)) is not None:
         return bound_us != OFF
-    if tolerance.listed_tolerance(scenario) != tolerance.NONE:
+    if tolerance.demands_majority_service(scenario):
         return True
     is_safety_only = isinstance(scenario.nemesis, NemesisSpec) and scenario.nemesis.mode == "safety"
     return bool(scenario.checks) and not is_safety_only
@@ -529,8 +530,7 @@ def _healed_at(run: RunResult, core: Core | None) -> int | None:
     if not run.cluster.startup.is_complete:
         return None
     # Any fault may move the leadership for good, so its end does not help such clients either.
-    is_demanded = tolerance.listed_tolerance(run.scenario) != tolerance.NONE
-    if is_demanded and may_have_unreachable_leader(run):
+    if tolerance.demands_majority_service(run.scenario) and may_have_unreachable_leader(run):
         return None
     # Such a Raft may stall without any fault, so one run that served without them proves nothing.
     # A subclass has a core all the same if the bundled class serves reliably.
@@ -599,7 +599,7 @@ def check_recovers(run: RunResult, parameters: Parameters) -> Result | dict[str,
         return {}
     if (recovery := recovery_of(run)) is None:
         why = describe_unending_faults(run) or "no fault took effect and then ended for good"
-        if tolerance.listed_tolerance(run.scenario) != tolerance.NONE:
+        if tolerance.demands_majority_service(run.scenario):
             why = why_not_checked(run)
         why = why if run.history else "no operation was invoked"
         return Evidence().lacks(SERVICE_RESUMES, f"{why}, so recovery was not tested")
@@ -618,15 +618,14 @@ def why_not_checked(run: RunResult) -> str:
     if not is_enabled(scenario):
         return "the nemesis has `mode: safety`" if scenario.checks else "the scenario has no checks"
     core = tolerance.final_core(run)
-    is_demanded = tolerance.listed_tolerance(scenario) != tolerance.NONE
+    is_demanded = tolerance.demands_majority_service(scenario)
     if is_demanded and isinstance(core, tolerance.Exemption):
         return core.why
     tolerated = {record.index for record in lasting_records(run)} if is_demanded else set()
     for record in awaited_faults(run):
         is_over = _is_within_run(run, written_end_us(record)) and not _is_permanent(run, record)
         if record.disturbed and not is_over and record.index not in tolerated:
-            began = format_duration(record.began_us)
-            return f"the {record.fault.noun} at {began} is not over when the run ends"
+            return f"{name_fault(record.fault)} is not over when the run ends"
     return "no fault took effect and then ended"
 
 

@@ -77,6 +77,11 @@ def listed_tolerance(scenario: Scenario) -> str:
     return NONE if tolerance == AUTO and not scenario.release.demands_service else tolerance
 
 
+def demands_majority_service(scenario: Scenario) -> bool:
+    """Return whether a connected majority must serve under faults that last."""
+    return listed_tolerance(scenario) != NONE
+
+
 def demands_commits(scenario: Scenario) -> bool:
     """Return whether two-phase commit, which needs no majority, has ``tolerates: auto``.
 
@@ -137,7 +142,7 @@ def final_core(run: RunResult) -> Core | Exemption:
     """Return the core that the endless faults of a run leave."""
     if run.on != "simulator":
         return Exemption("a run of real processes cannot be extended")
-    if listed_tolerance(run.scenario) == NONE:
+    if not demands_majority_service(run.scenario):
         return Exemption(f"`{CHECK}` tolerates no fault that lasts")
     return find_core(run, Damage.at(run, run.end_us, lasting_records(run)))
 

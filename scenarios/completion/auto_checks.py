@@ -15,8 +15,8 @@ from typing import Any, NamedTuple
 from splitbrain.scenarios.checks.deadline_advice import round_up
 from splitbrain.scenarios.completion.conditions import Conditions
 from splitbrain.scenarios.completion.guarantees import Guarantee
-from splitbrain.scenarios.completion.unbounded_checks import lacks_bound, split_entry
-from splitbrain.scenarios.model import AUTO, Omission, Scenario
+from splitbrain.scenarios.completion.unbounded_checks import lacks_bound
+from splitbrain.scenarios.model import AUTO, Omission, Scenario, split_entry
 from splitbrain.sim.units import format_duration
 from splitbrain.sim.validation import FieldError, FieldErrors
 

@@ -5,21 +5,18 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
+from splitbrain.scenarios.checks.owed_transactions import decision_timeouts_us
 from splitbrain.scenarios.completion.conditions import Conditions
-from splitbrain.scenarios.completion.guarantees import (
-    Guarantee,
-    first_reason,
-)
+from splitbrain.scenarios.completion.guarantees import Guarantee, first_reason
 from splitbrain.scenarios.model import AUTO, Scenario
 
 
 def commit_guarantees(scenario: Scenario, node: Any, conditions: Conditions) -> Iterator[Guarantee]:
     """Yield the guarantees of two-phase commit. `atomic-commit` is safe even without a bound."""
     yield Guarantee("atomic-commit", unless=conditions.byzantine)
-    # The coordinator decides, and a participant asks for the decision or is sent it again.
-    waits_us = node.vote_timeout_us + node.inquire_us + node.resend_us
+    bound_us = decision_timeouts_us(node) + 8 * conditions.network.slowest_us
     unless = first_reason(conditions.unmodelled, conditions.endless, conditions.lossy)
-    yield Guarantee("atomic-commit", waits_us + 8 * conditions.network.slowest_us, unless)
+    yield Guarantee("atomic-commit", bound_us, unless)
     # Only what a transaction reads can show that another one was not atomic.
     has_reads = any(item.arguments.get("read") for item in scenario.workload)
     no_reads = "" if has_reads else "no transaction reads anything"

@@ -15,12 +15,12 @@ from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.auto.fault_model import fault_model
 from splitbrain.scenarios.model import AUTO, Scenario
+from splitbrain.scenarios.runs.fault_entries import name_fault
 from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec, find_kinds_by_name
 from splitbrain.sim.links import latency
 from splitbrain.sim.links.links import LinkSpec
 from splitbrain.sim.topology.topology import GraphTopology
-from splitbrain.sim.units import format_duration
 
 RISK = 1e-6
 """Where a bound depends on chance, the probability with which a correct protocol may miss it."""
@@ -132,11 +132,6 @@ def conditions_of(scenario: Scenario) -> Conditions:
         endless=next(_endless_faults(scenario), ""),
         untimed=next(_untimed_faults(scenario), ""),
     )
-
-
-def name_fault(fault: f.Fault) -> str:
-    """Refer to a fault in a sentence: "the partition at 2s"."""
-    return f"the {fault.noun} at {format_duration(fault.at_us)}"
 
 
 # -- links ----------------------------------------------------------------------------------------

@@ -48,7 +48,7 @@ def detector_guarantees(
     grace_us = 0 if is_default(node.initial_grace_us) else node.initial_grace_us or 0
     # The last heartbeat before a crash, or the first after a fault, is up to this far away.
     heard_us = max(interval_us, first_beat_us) + network.slowest_us
-    unmodelled = next(filter(None, _why_unmodelled(scenario, node, conditions)), "")
+    unmodelled = first_reason(*_why_unmodelled(scenario, node, conditions))
     orphaned = _why_orphaned(scenario, conditions)
     has_crash = bool(conditions.max_down or conditions.nemesis_us)
     longest_outage_us = _longest_outage_us(scenario) if scenario.release.demands_service else 0

@@ -8,13 +8,7 @@ from typing import Any
 
 from splitbrain.scenarios.checks.connectivity import can_last
 from splitbrain.scenarios.checks.deadline_advice import round_up
-from splitbrain.scenarios.completion.conditions import (
-    RISK,
-    Conditions,
-    name_fault,
-    no_bound,
-    planned_end_us,
-)
+from splitbrain.scenarios.completion.conditions import RISK, Conditions, no_bound, planned_end_us
 from splitbrain.scenarios.completion.guarantees import (
     MIN_FAILURE,
     Guarantee,
@@ -22,6 +16,7 @@ from splitbrain.scenarios.completion.guarantees import (
     unmodelled_parameters,
 )
 from splitbrain.scenarios.model import AUTO, Scenario
+from splitbrain.scenarios.runs.fault_entries import name_fault
 from splitbrain.sim.check.catch_up import CATCH_UP
 from splitbrain.sim.units import format_duration
 

@@ -23,8 +23,16 @@ from splitbrain.scenarios.completion.default_size import (
     last_named_node,
 )
 from splitbrain.scenarios.completion.guarantees import activity_for, activity_notes, guarantees_of
-from splitbrain.scenarios.completion.unbounded_checks import lacks_bound, split_entry, with_bound
-from splitbrain.scenarios.model import AUTO, CheckSpec, Completion, DerivedCheck, Scenario, has_auto
+from splitbrain.scenarios.completion.unbounded_checks import lacks_bound, with_bound
+from splitbrain.scenarios.model import (
+    AUTO,
+    CheckSpec,
+    Completion,
+    DerivedCheck,
+    Scenario,
+    has_auto,
+    split_entry,
+)
 from splitbrain.scenarios.process.profiles import Profile, profile_of
 from splitbrain.scenarios.process.registry import resolve
 from splitbrain.scenarios.reading.drawn_configurations import read_with_draw

@@ -9,7 +9,8 @@ from collections.abc import Mapping
 from typing import Any
 
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
-from splitbrain.scenarios.model import Scenario, has_auto
+from splitbrain.scenarios.checks.definition import requires_bound
+from splitbrain.scenarios.model import Scenario, has_auto, split_entry
 from splitbrain.sim.units import format_duration
 
 
@@ -21,19 +22,11 @@ def is_short(raw: Mapping[str, Any]) -> bool:
     return isinstance(checks, list) and any(map(lacks_bound, checks))
 
 
-def split_entry(entry: object) -> tuple[str, Any]:
-    """Return the id and the parameters of an entry of ``checks``, which may be invalid."""
-    if isinstance(entry, Mapping) and len(entry) == 1:
-        ((name, options),) = entry.items()
-        return name, {} if options is None else options
-    return str(entry), {}
-
-
 def lacks_bound(entry: object) -> bool:
     """Return whether an entry's check requires a ``bound``, and the entry has none."""
     name, options = split_entry(entry)
     check = BUNDLED_CHECKS.get(name)
-    is_required = check is not None and check.parameters.get("bound_us", 0) is None
+    is_required = check is not None and requires_bound(check)
     return is_required and isinstance(options, Mapping) and "bound" not in options
 
 

@@ -211,3 +211,8 @@ def hints_of(cls: type) -> dict[str, Any]:
         why = f"{type(error).__name__}: {error}"
         allowed = "a process whose annotations can be evaluated"
         raise FieldError(f"{cls.__module__}:{cls.__qualname__}", allowed, hint=why) from error
+
+
+def is_bundled_protocol(cls: type) -> bool:
+    """Return whether a class is part of a bundled protocol or of one of its seeded bugs."""
+    return cls.__module__.startswith("splitbrain.protocols.")

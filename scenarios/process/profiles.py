@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from splitbrain.scenarios.process.class_loading import is_bundled_protocol
 from splitbrain.scenarios.process.node_kinds import Kinds
 
 _PACKAGE = "splitbrain.protocols."
@@ -126,6 +127,6 @@ def profile_of_kinds(kinds: Kinds) -> Profile | None:
 
 
 def _is_bundled_relative(cls: type, core_class: type) -> bool:
-    module = cls.__module__
-    is_bundled = module.startswith(_PACKAGE) and not module.startswith(f"{_PACKAGE}seeded_bugs")
-    return is_bundled and cls is not core_class and issubclass(cls, core_class)
+    if not is_bundled_protocol(cls) or cls.__module__.startswith(f"{_PACKAGE}seeded_bugs"):
+        return False
+    return cls is not core_class and issubclass(cls, core_class)

@@ -29,6 +29,7 @@ from splitbrain._runtime.first_call import can_watch, real_code, watch_first_cal
 from splitbrain._runtime.parameters import HookName
 from splitbrain.protocols.contract import STATE_ROLES
 from splitbrain.protocols.spec import spec_of
+from splitbrain.scenarios.process.class_loading import is_bundled_protocol
 from splitbrain.sim.check.override_guesses import classes_of
 from splitbrain.sim.validation import did_you_mean
 
@@ -114,10 +115,7 @@ def _is_variant(cls: type) -> bool:
     """Return whether a user's class extends a bundled protocol, and not just an interface."""
     if _is_bundled(cls) or issubclass(cls, Enum):
         return False
-    return any(
-        base.__module__.startswith("splitbrain.protocols.") and not inspect.isabstract(base)
-        for base in cls.__mro__
-    )
+    return any(is_bundled_protocol(base) and not inspect.isabstract(base) for base in cls.__mro__)
 
 
 def _user_methods(cls: type) -> Iterator[_Method]:

@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from splitbrain.protocols.spec import spec_of
-from splitbrain.scenarios.process.class_loading import Protocol
+from splitbrain.scenarios.process.class_loading import Protocol, is_bundled_protocol
 from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.process.parameter_types import written_name
 from splitbrain.scenarios.process.parameters import accepted_keys, has_custom_parser
@@ -27,7 +27,7 @@ def detector_parameters(protocol: Protocol, written: object = None) -> dict[str,
     if not issubclass(protocol.cls, PushHeartbeat):
         return {}
     # A user's subclass may have any default, which a bare name must not replace.
-    is_bundled = protocol.cls.__module__.startswith("splitbrain.protocols.")
+    is_bundled = is_bundled_protocol(protocol.cls)
     default_of_class = spec_of(protocol.cls).params["detectors"]
     keeps_default = is_bundled or default_of_class == spec_of(PushHeartbeat).params["detectors"]
     default: Mapping[str, Any] = {"fixed": {}} if keeps_default else {}

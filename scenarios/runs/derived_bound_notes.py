@@ -7,10 +7,11 @@ subclass that never delivers, so the verdict stands, and the note shows how to a
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator
 from typing import Any
 
-from splitbrain.scenarios.model import AUTO, CheckSpec, Scenario
+from splitbrain.scenarios.model import AUTO, CheckSpec, Scenario, split_entry
+from splitbrain.scenarios.process.class_loading import is_bundled_protocol
 from splitbrain.sim.units import format_duration
 from splitbrain.sim.validation import format_flow
 
@@ -20,7 +21,7 @@ _EXAMPLE_FACTOR = 10
 def derived_bound_notes(scenario: Scenario, violations: Iterable[tuple[str, str]]) -> Iterator[str]:
     """Yield the note, if any. Each violation is the name of a result and the id of its rule."""
     completion, cls = scenario.completion, scenario.right.classes[0]
-    if completion is None or cls.__module__.startswith("splitbrain.protocols."):
+    if completion is None or is_bundled_protocol(cls):
         return
     violated = list(violations)
     specs = [
@@ -54,8 +55,7 @@ def _with_longer_bound(checks: list[Any], spec: CheckSpec) -> list[Any]:
     bound = {"bound": format_duration(_EXAMPLE_FACTOR * spec.parameters["bound_us"])}
     detector = spec.parameters.get("detector")
     for index, entry in enumerate(checks):
-        ((name, written),) = entry.items() if isinstance(entry, Mapping) else ((entry, None),)
-        options = written or {}
+        name, options = split_entry(entry)
         is_same = name == spec.id and options.get("detector") in (None, detector)
         if is_same and "bound" not in options:
             return [*checks[:index], {name: {**options, **bound}}, *checks[index + 1 :]]

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from splitbrain.sim.faults.faults import Fault
 from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.faults.usage import Usage
+from splitbrain.sim.units import format_duration
 
 
 @dataclass(slots=True)
@@ -87,3 +88,8 @@ class _ListedFaults:
             return self._faults[usage.index]
         simultaneous = self._by_start.get(usage.fault.at_us, ())
         return next((fault for fault in simultaneous if fault == usage.fault), None)
+
+
+def name_fault(fault: Fault) -> str:
+    """Refer to a fault in a sentence: "the partition at 2s"."""
+    return f"the {fault.noun} at {format_duration(fault.at_us)}"

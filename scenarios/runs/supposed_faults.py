@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from splitbrain._runtime.text import join_with_and
+from splitbrain.scenarios.runs.fault_entries import name_fault
 from splitbrain.sim.faults.describe import describe
 from splitbrain.sim.faults.faults import Fault
-from splitbrain.sim.units import format_duration
 
 
 def _made_to_last(plan: Iterable[Fault]) -> list[Fault]:
@@ -32,5 +32,5 @@ def describe_supposition(plan: Iterable[Fault]) -> str:
 
 def supposing_clause(plan: Iterable[Fault]) -> str:
     """Return the words with which a supposition's violation begins; "" for any other run."""
-    names = [f"the {fault.noun} at {format_duration(fault.at_us)}" for fault in _made_to_last(plan)]
+    names = [name_fault(fault) for fault in _made_to_last(plan)]
     return f"supposing that {join_with_and(names)} had lasted: " if names else ""
