@@ -29,7 +29,23 @@ _SEEDS = 5
 _MARGIN = 4
 
 
-def excused_scenario(
+def with_control(
+    run: RunResult,
+    rerun: Callable[[Scenario], RunResult],
+    simulate: Callable[[Scenario, int], RunResult],
+) -> RunResult:
+    """Check a run again if the bundled class does not confirm its violation of ``recovers``.
+
+    Args:
+        run: The finished run.
+        rerun: Runs a scenario with the same seed and options as ``run``.
+        simulate: Runs a scenario with a seed, only for its verdict.
+    """
+    excused = _excused_scenario(run, simulate)
+    return run if excused is None else rerun(excused)
+
+
+def _excused_scenario(
     run: RunResult, simulate: Callable[[Scenario, int], RunResult]
 ) -> Scenario | None:
     """Return the scenario by which to check a run again; None unless its violation is in doubt."""

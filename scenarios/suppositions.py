@@ -12,7 +12,7 @@ is first tried in a cheap form, which ends with the wait and is then extended li
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from itertools import pairwise
 from typing import NamedTuple
@@ -46,6 +46,33 @@ class _Wait(NamedTuple):
 
     length_us: int
     at_us: int
+
+
+def with_suppositions(
+    original: RunResult,
+    rerun: Callable[[Scenario], RunResult],
+    simulate: Callable[[Scenario, int], RunResult],
+) -> RunResult:
+    """Return the run of the first supposition that is violated, or else the original.
+
+    Args:
+        original: The finished run.
+        rerun: Runs a scenario with the same seed and options as ``original``.
+        simulate: Runs a scenario with a seed, only for its verdict.
+    """
+    for supposition in suppositions_of(original):
+        if simulate(supposition.trial, original.seed).verdict.verdict != "violated":
+            continue
+        result = rerun(supposition.scenario)
+        if result.verdict.verdict == "violated":
+            result.original = original
+            result.metrics = original.metrics
+            result.skipped_metrics = original.skipped_metrics
+            result.situations = original.situations
+            if result.error is not None:  # a caller may see only the exception
+                result.error.add_note(f"  note: {result.supposition}")
+            return result
+    return original
 
 
 def suppositions_of(run: RunResult) -> Iterator[Supposition]:

@@ -26,7 +26,7 @@ from splitbrain.scenarios.auto.write_bursts import draw_write_burst, is_burst_se
 from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.reading.drawn_configurations import keep_replaced, read_with_draw
-from splitbrain.scenarios.runner import with_drawn_pause_order, with_interleaving
+from splitbrain.scenarios.runs.nemesis_plan import with_drawn_pause_order, with_interleaving
 from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
 from splitbrain.sim.faults.faults import Pause
 from splitbrain.sim.links.links import link_mapping
