@@ -53,11 +53,13 @@ def read_term(read: FieldReader) -> Term | None:
 def read_standing(read: FieldReader) -> Standing:
     """Read a state's standing. Without a field ``leader``, the owner of its ballot leads."""
     term = read_term(read)
-    leader = read("leader") or (term and term.owner) or None
+    leader = read("leader")
+    if not leader:
+        leader = None if term is None else term.owner
     return Standing(
         role=_role_name(read("role")),
         term=None if term is None else term.number,
-        leader=leader if isinstance(leader, str) else None,
+        leader=leader if isinstance(leader, str) and leader else None,
     )
 
 
@@ -77,7 +79,7 @@ def _role_name(role: object) -> str | None:
 
 
 def term_word(cls: type, term: Term) -> str:
-    """Return what a process class calls its term: the name of its own field, such as ``view``."""
+    """Return a process class's word for its term, such as ``view``, from the field's name."""
     declared = declaration_of(cls).fields.get(term.field) or term.field
     return declared.rpartition(".")[2].removeprefix("current_").replace("_", " ").strip()
 

@@ -93,7 +93,7 @@ class Completion:
         assumed: The sections that were added or changed.
         omitted: The protocol's guarantees that are not checked.
         derived_bounds: The checks that must not hold unless the run reaches their deadline.
-        notes: What a user would not expect of the assumed activity.
+        notes: The report's notes on any surprising effect of the assumed activity.
         derived_checks: All checks with a derived bound.
     """
 

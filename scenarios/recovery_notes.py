@@ -41,8 +41,8 @@ def recovery_notes(
 ) -> tuple[str, ...]:
     """Return the notes on a finished run. This may simulate it once more, without faults.
 
-    ``has_final_outage`` tells whether the run's timeline shows an outage that lasts until the end.
-    A run that holds always gets a note on that.
+    ``has_final_outage`` returns whether the run's timeline shows an outage that lasts until the
+    end. If such a run passes, it always gets a note on that outage.
     """
     has_finding = any(name == recovers.NAME and result != "ok" for name, result in run.checks)
     if has_finding or run.verdict.verdict == "violated":

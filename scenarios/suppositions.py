@@ -42,7 +42,7 @@ class Supposition(NamedTuple):
 
 
 class _Wait(NamedTuple):
-    """For how long clients had waited at ``at_us``, the last instant before the faults changed."""
+    """The clients' wait up to ``at_us``, which is the last instant before the faults changed."""
 
     length_us: int
     at_us: int

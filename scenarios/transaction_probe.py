@@ -63,7 +63,7 @@ _MAX_NAMED_KEYS = 4
 
 
 class _Extension(NamedTuple):
-    """What the extension of a run has shown.
+    """The outcome of a run's extension.
 
     Attributes:
         calm_us: When the faults were over, or lasted unchanged.

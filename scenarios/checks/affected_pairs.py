@@ -1,4 +1,4 @@
-"""Which faults can affect what one monitor learns about one target.
+"""Finds the faults that can affect one monitor's view of one target.
 
 Suppose that n5's clock drifts while n2 is down. If heartbeats go straight from n2 to n1, the drift
 is no reason for n1 to suspect n2 late. If they are gossiped or routed, they may pass through n5,

@@ -64,7 +64,7 @@ def with_catch_up_of_classes(run: RunResult, safety: Result, bound_us: int) -> R
     if not bound_us and not _may_end_stuck(run, record):
         return safety
 
-    # Under a fault that is never over, no bound starts. A stuck follower is still worth a note.
+    # A fault that is never over keeps the bound from starting. A stuck follower still gets a note.
     faults = awaited_faults(run)
     endless = [fault for fault in faults if fault.over_us is None]
     stable_us = stable_from(run)
@@ -103,7 +103,10 @@ def with_catch_up_of_classes(run: RunResult, safety: Result, bound_us: int) -> R
 
 
 def _may_end_stuck(run: RunResult, record: CommitReadings) -> bool:
-    """Return whether a live server is behind, and has long not advanced. This spares a campaign."""
+    """Return whether a live server is behind, and has not advanced for a long time.
+
+    This test is cheap, so that most runs of a campaign can skip the measurement of stalls.
+    """
     nodes = (run.cluster.nodes[node] for node in record.advanced_us)
     indexes = {node.id: field_of(node.process, "commit_index") for node in nodes if node.up}
     indexes = {node: index for node, index in indexes.items() if type(index) is int}

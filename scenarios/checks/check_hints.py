@@ -41,7 +41,7 @@ _TOPICS = {
 _RULE_CHECKS = {"election-safety": "one-leader-per-term"}
 # In a commit protocol, a name with one of these words asks whether every node decides.
 _TERMINATION = re.compile("terminat|block|decide|doubt|liveness|stuck")
-# What to propose in place of `auto`: what most protocols of a family promise. That excludes
+# The checks to propose in place of `auto`, which most protocols of a family pass. They exclude
 # perfect accuracy and particular orders of delivery, which a correct protocol may well lack.
 _USUAL_CHECKS = (
     *("eventually-perfect", "delivered-to-all", "reliable-broadcast", "agreement"),

@@ -53,7 +53,7 @@ class CommitReadings:
         self._changes: list[tuple[int, int, _Standing, int, Log[Any] | None]] = []
 
     def watch(self, *, has_bound: bool) -> None:
-        """Start to read. Without a bound there is only a note to give, so we read less."""
+        """Start reading. Without a bound, read only the bundled Raft's servers, for a note."""
         for node in self._cluster.non_byzantine_nodes.values():
             process = node.process
             is_bundled_raft = profile_of(type(process)) is not None
@@ -61,7 +61,7 @@ class CommitReadings:
                 continue
             if has_role(process, "role") and type(field_of(process, "commit_index")) is int:
                 self.servers.append(node.id)
-                # Another class's entries may have any form.
+                # Only the bundled Raft's log is read, because another one may have any form.
                 add_after_step_callback(node, self._reader(has_bound and is_bundled_raft))
 
     def _reader(self, reads_log: bool) -> Callable[[Node], None]:

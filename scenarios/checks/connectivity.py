@@ -44,7 +44,7 @@ def lasting_records(run: RunResult) -> list[FaultRecord]:
 
 
 class Damage(NamedTuple):
-    """What some faults have done to the cluster.
+    """The nodes that some faults have stopped, and the links that they have cut.
 
     Attributes:
         stopped: The nodes that are down or paused.

@@ -181,7 +181,7 @@ def check_completeness(records: Sequence[PairRecord], run: RunResult, p: Paramet
 
 def check_timing(records: Sequence[PairRecord], run: RunResult, p: Parameters) -> Result:
     """Check the ``timely-detection`` bounds of one detector."""
-    # It imports the bundled detectors, which other runs do not need.
+    # Imported here because it loads the bundled detectors, which other runs do not need.
     from splitbrain.scenarios.checks.affected_pairs import disturbances_by_pair
 
     bounds = detector_timing.TimingBounds(

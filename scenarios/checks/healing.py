@@ -30,11 +30,13 @@ def healing_time_us(run: RunResult, core: Core | None) -> int | None:
     """Return the time from which service is owed, or None if none is owed."""
     if not run.cluster.startup.is_complete:
         return None
-    # Any fault may move the leadership for good, so its end does not help such clients either.
+    # Any fault may move the leadership for good to a server that no pinned client asks. The end of
+    # that fault does not bring it back.
     if tolerance.demands_majority_service(run.scenario) and may_have_unreachable_leader(run):
         return None
-    # Such a Raft may stall without any fault, so one run that served without them proves nothing.
-    # A subclass has a core all the same if the bundled class serves reliably.
+    # If the election timeout is below the round trip, Raft may stall without any fault. One run
+    # that served without faults then proves nothing. A subclass still has a core, and so is
+    # checked, if the bundled class serves reliably.
     is_auto = tolerance.listed_tolerance(run.scenario) == AUTO
     if is_auto and core is None and elects_only_by_luck(run):
         return None

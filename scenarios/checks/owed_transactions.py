@@ -61,7 +61,7 @@ class Demand(NamedTuple):
 
 
 class OwedTransactions:
-    """The keys that a run's transactions have used, and what its lasting faults excuse."""
+    """The keys that a run's transactions have used, less those that its lasting faults excuse."""
 
     def __init__(self, run: RunResult) -> None:
         self._cluster: Cluster = run.cluster

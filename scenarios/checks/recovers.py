@@ -143,9 +143,9 @@ def why_not_checked(run: RunResult) -> str:
 
 
 def implicit_result(run: RunResult) -> Result | None:
-    """Return the result of the implicit check for the run as it is, if that is worth showing.
+    """Return the result of the implicit check, without extending the run.
 
-    It is if the run has stalled, or has served under faults that last.
+    There is a result only if the run has stalled, or has served under faults that last.
     """
     if listed_bound_us(run.scenario) is not None:
         return None

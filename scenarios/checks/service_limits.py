@@ -115,9 +115,11 @@ def _raft_exclusions(run: RunResult) -> Iterator[str]:
 
 
 class _Pace(NamedTuple):
-    """The worst link after the faults: a time that 90 % of its messages need at most, and its loss.
+    """The worst link after the faults.
 
-    The time includes their handling.
+    Attributes:
+        delay_us: The 90th percentile of the time to deliver and handle a message.
+        loss: The probability that a message is lost or corrupted.
     """
 
     delay_us: int

@@ -1,4 +1,4 @@
-"""Records what the front ends need to know about roles and terms, and cannot read from a trace.
+"""Records the roles, terms and leaders that the front ends cannot read from a trace.
 
 A trace has only the fields of a state. Suppose that a protocol computes ``role`` from its field
 ``view``, in a property. The viewer then gets each node's role from this record instead.
@@ -70,7 +70,7 @@ class StandingMonitor:
 
 
 def term_word_of(cluster: Cluster) -> str:
-    """Return what the nodes that have a role call their term; empty if none has one."""
+    """Return the `term_word` of the first node with a role and a term, or "" if there is none."""
     for node in cluster.nodes.values():
         read = partial(peek, node.process)
         if read_standing(read).role and (term := read_term(read)):

@@ -70,7 +70,7 @@ def with_parameters(scenario: Scenario, added: Mapping[str, Any]) -> Scenario:
 
 
 def listed_tolerance(scenario: Scenario) -> str:
-    """Return what a majority must tolerate, which may be ``auto``."""
+    """Return the value of ``tolerates`` that applies to a majority, which may be ``auto``."""
     if demands_commits(scenario):
         return NONE
     tolerance: str = parameters_of(scenario).get("tolerates", NONE)

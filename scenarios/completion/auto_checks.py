@@ -35,7 +35,7 @@ def complete_checks(
 
     Args:
         written: The items of ``checks``, of which all but ``auto`` have been validated.
-        guarantees: What the protocol guarantees in this scenario.
+        guarantees: The protocol's guarantees in this scenario.
         draft: The scenario without the checks of ``auto``.
         conditions: The summary of its links and faults.
 
@@ -135,8 +135,11 @@ def _complete_listed(
     defaults |= {guarantee.detector: guarantee.written_options for guarantee in inherited}
     entries = []
     for detector, derived in defaults.items():
-        merged = {**derived, **options, **({"detector": detector} if detector else {})}
-        entries.append(Entry(_item(name, merged), "bound" in derived and "bound" not in options))
+        merged = {**derived, **options}
+        if detector:
+            merged["detector"] = detector
+        has_derived_bound = "bound" in derived and "bound" not in options
+        entries.append(Entry(_item(name, merged), has_derived_bound))
     return entries
 
 

@@ -1,4 +1,4 @@
-"""What two-phase commit guarantees in a scenario, and within what time."""
+"""Derives the guarantees of two-phase commit in a scenario, and their time bounds."""
 
 from __future__ import annotations
 

@@ -33,13 +33,13 @@ MODELLED_KEYS = (
     *("protocol", "parameters", "nodes", "duration", "topology", "link", "loss_until", "clocks"),
     *("workload", "traffic", "faults", "nemesis", "assumptions", "time_scale"),
 )
-"""The keys of a scenario for which the bounds allow."""
+"""The keys of a scenario that the derived bounds take into account."""
 MODELLED_LINK_FIELDS = (
     *("latency", "loss", "reorder", "reorder_extra", "corrupt", "corrupt_mode"),
     # No message comes later than the slowest one because of these. A queue needs a bandwidth.
     *("duplicate", "fifo", "queue_bytes"),
 )
-"""The fields of a `LinkSpec` for which the bounds allow."""
+"""The fields of a `LinkSpec` that the derived bounds take into account."""
 
 _LOSSY_DISKS = ("wipe", "lose-unsynced", "torn")
 _BYZANTINE_KINDS = (

@@ -130,13 +130,8 @@ def timeouts_of(fresh: Estimator, arrivals: Arrivals) -> Timeouts:
     except Exception as error:  # in a user's estimator; a run that meets it shows the user's line
         return Timeouts(guess_us, None, f"the estimator raised {error!r} on trial heartbeats")
     if timeouts.longest_us > _MAX_TIMEOUT * arrivals.interval_us:
-        return Timeouts(
-            guess_us,
-            None,
-            no_bound(
-                f"if the timeout can exceed {_MAX_TIMEOUT:,} intervals", "for a shorter timeout"
-            ),
-        )
+        circumstance = f"if the timeout can exceed {_MAX_TIMEOUT:,} intervals"
+        return Timeouts(guess_us, None, no_bound(circumstance, "for a shorter timeout"))
     return timeouts
 
 

@@ -1,4 +1,4 @@
-"""What a heartbeat failure detector guarantees in a scenario, and within what time."""
+"""Derives the guarantees of a heartbeat failure detector in a scenario, and their time bounds."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What rumor mongering guarantees in a scenario, and within what time."""
+"""Derives the guarantees of rumor mongering in a scenario, and their time bounds."""
 
 from __future__ import annotations
 
@@ -96,11 +96,13 @@ def _is_up(item: WorkItem, scenario: Scenario) -> bool:
 
 
 def _is_passed_on(item: WorkItem, scenario: Scenario, site: Any, conditions: Conditions) -> bool:
-    """Return whether a source has the calm cycles to tell more nodes than can stay down."""
+    """Return whether a source informs more nodes than can stay down before any fault strikes."""
     if site.mode == "pull" or conditions.network.loss or conditions.nemesis_us:
         return False
-    told_us = item.last_us + 2 * site.period_us + conditions.network.slowest_us
-    is_calm = not any(_overlaps(fault, scenario, item.at_us, told_us) for fault in scenario.faults)
+    informed_us = item.last_us + 2 * site.period_us + conditions.network.slowest_us
+    is_calm = not any(
+        _overlaps(fault, scenario, item.at_us, informed_us) for fault in scenario.faults
+    )
     return is_calm and conditions.max_down <= min(site.fanout, len(scenario.nodes) - 1)
 
 

@@ -33,7 +33,7 @@ class Guarantee:
         detector: The failure detector that it is about, if there are several.
         is_in_auto: Whether ``checks: auto`` includes it. The others apply only if they are listed.
         options: Further options that ``auto`` gives the check, as a scenario would write them.
-        subject: What the report calls it if it is left out, where the check's id would mislead.
+        subject: Its name in the report if it is left out, where the check's id would mislead.
         sets_duration: Whether the default duration makes room for its bound.
     """
 
@@ -75,7 +75,7 @@ def activity_for(scenario: Scenario, profile: Profile, conditions: Conditions) -
 
 
 def activity_notes(scenario: Scenario, profile: Profile) -> tuple[str, ...]:
-    """Return what the report should say about the section that `activity_for` gave a scenario."""
+    """Return the report's notes on the section that `activity_for` gave a scenario."""
     return tuple(_function(profile.activity_notes)(scenario)) if profile.activity_notes else ()
 
 

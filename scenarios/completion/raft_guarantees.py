@@ -1,4 +1,4 @@
-"""What Raft guarantees in a scenario, and within what time."""
+"""Derives the guarantees of Raft in a scenario, and their time bounds."""
 
 from __future__ import annotations
 

@@ -45,7 +45,7 @@ def common_completion(
 def _common_notes(
     points: Mapping[str, Scenario], completions: Mapping[str, Completion]
 ) -> tuple[str, ...]:
-    """Return one note on the assumed activity: that it distorts the comparison, or a point's."""
+    """Warn if the assumed activity distorts the comparison, or else return one point's notes."""
     sources = {
         name: count_sources(points[name])
         for name, completion in completions.items()

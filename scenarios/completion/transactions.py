@@ -27,9 +27,12 @@ _MAX_AIMED = 3  # the transactions that are timed to meet a fault
 _LATE = 3  # the transactions on the shared keys after the faults
 _ANY_NODE = {"random": 1}
 # The counts under a nemesis, which `nemesis: auto` may triple.
-_STEADY_UNDER_NEMESIS, _RARE, _FREQUENT = 8, 5, 17
+_STEADY_UNDER_NEMESIS = 8
+_RARE = 5
+_FREQUENT = 17
 _MAX_LOCAL = 4  # the participants that also update their own key
-_MAX_PARTICIPANTS_IN_0_9, _STEADY_IN_0_9 = 6, 8
+_MAX_PARTICIPANTS_IN_0_9 = 6
+_STEADY_IN_0_9 = 8
 
 
 def transaction_workload(scenario: Scenario, conditions: Conditions) -> list[Raw]:

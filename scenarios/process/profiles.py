@@ -18,7 +18,7 @@ _PACKAGE = "splitbrain.protocols."
 
 @dataclass(frozen=True, slots=True)
 class Profile:
-    """What completes a short scenario of one protocol.
+    """The functions and defaults that complete a short scenario of one protocol.
 
     Attributes:
         registered: The name of the bundled protocol.
@@ -30,9 +30,9 @@ class Profile:
         activity_key: The section of a scenario that gives it something to do, if it needs one.
         activity: The function that returns that section, named like ``guarantees``. It takes the
             scenario and its `Conditions`.
-        activity_notes: The function that yields what a user would not expect of that section.
+        activity_notes: The function that yields the report's notes on that section.
             It takes the scenario that has the section.
-        activity_bounds: For how many time bounds that section needs a run to outlast the faults.
+        activity_bounds: The time that this section needs after the faults, in time bounds.
         needed_parameters: The parameters without which a guarantee does not hold, as a scenario
             would write them.
         companion_parameters: Further defaults, for a scenario that gets the needed parameters.

@@ -37,15 +37,16 @@ if TYPE_CHECKING:
     from splitbrain.sim.cluster import Cluster
 
 _SILENCED = re.compile(r"#\s*splitbrain:\s*ignore\b")
-# What splitbrain looks up by name, when it loads a scenario or if a check or a search needs it.
+# The members that splitbrain looks up by name, for the loader, a check or a search.
 _LOOKED_UP = frozenset({*get_args(HookName), *STATE_ROLES, "shards", "abstract_state"})
 
 
 class MethodCalls:
-    """A cluster's shared state: what became of the user's methods in its run.
+    """A cluster's shared state, which records the user's methods that its run calls.
 
     Attributes:
-        outcomes: What `method_outcomes` returns. It is empty if the run was not watched.
+        outcomes: For each method, None if it ran. Otherwise the reason why no run can call it, or
+            "" if another run might. This is empty if the run was not watched.
     """
 
     def __init__(self, cluster: Cluster) -> None:

@@ -20,7 +20,7 @@ from splitbrain.sim.validation import FieldError
 def detector_parameters(protocol: Protocol, written: object = None) -> dict[str, list[str]]:
     """Return the names of the parameters of each detector, which is ``written`` or the default."""
     if has_custom_parser(protocol) or "detectors" not in accepted_keys(protocol):
-        return {}  # and spare other protocols these imports
+        return {}  # before the imports, which other protocols do not need
     from splitbrain.protocols.detectors.catalogue import KINDS
     from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
 

@@ -1,4 +1,4 @@
-"""The notes that tell a broken guarantee of Raft from a mere departure from standard Raft.
+"""The notes that distinguish a broken guarantee of Raft from a mere departure from standard Raft.
 
 Suppose that a user lets two of five servers commit. ``replicated-log`` fails at the first commit,
 whether the change is safe or loses data. It goes on checking, and the note says which it saw.
@@ -48,12 +48,12 @@ def broken_rule_fields(run: CheckedRun) -> dict[str, Any]:
 
 
 def broken_rule_notes(run: CheckedRun) -> list[str]:
-    """Say whether a guarantee broke after a rule that is none, or what a pass has left out."""
+    """Say whether a guarantee broke after a lesser rule did, or which rules a pass has skipped."""
     return BrokenRules([{"verdict": run.verdict.verdict, **broken_rule_fields(run)}]).notes()
 
 
 class BrokenRules:
-    """What followed in the runs whose first violation of ``replicated-log`` was of no guarantee."""
+    """Sums up the runs whose first violation of ``replicated-log`` was not of a guarantee."""
 
     def __init__(self, rows: Iterable[Mapping[str, Any]] = ()) -> None:
         self._excepted: set[str] = set()

@@ -15,7 +15,7 @@ from splitbrain.scenarios.runs.fault_entries import FaultEntry
 from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.targets import ALL, TRIGGER
 
-# If two nodes have one of these roles, the protocol has lost track, and not the file's author.
+# These roles are meant for one node. If several have one, that is not an error in the file.
 _ROLES_OF_ONE_NODE = ("leader", "primary")
 
 

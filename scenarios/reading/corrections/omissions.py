@@ -24,11 +24,7 @@ def omission_remark(draft: Draft, remaining: Sequence[FieldError]) -> str:
     checks = data.get("checks")
     if checks is None:
         return "also add `checks: auto`, or nothing will be checked"
-    if (
-        isinstance(checks, list)
-        and checks
-        and not has_auto(checks)
-        and profile.lacks_activity(data)
-    ):
+    lists_checks = isinstance(checks, list) and bool(checks)
+    if lists_checks and not has_auto(checks) and profile.lacks_activity(data):
         return "also add `auto` to the list of checks, or nothing will call the protocol"
     return ""
