@@ -1,4 +1,4 @@
-"""Raft invariants about acknowledgements: what a leader counts on, a server must hold and keep.
+"""Raft invariants about acknowledgements: a server must hold and keep what it has acknowledged.
 
 A leader commits by ``match_index``, so a wrong value or a forgotten entry can lose a committed
 write. That needs further crashes and elections, which most runs lack; these rules do not wait for
@@ -75,8 +75,7 @@ def _record_own_acknowledgement(s: Step) -> None:
     if index is None:
         # Most leaders leave themselves out of `match_index`. Then only a commit shows it.
         followers = {peer for peer, match in now.match.raw_items() if match >= now.commit_index}
-        has_committed = s.before is not None and now.commit_index > s.before.commit_index
-        if not has_committed or is_quorum(now.configuration, followers):
+        if not s.committed_as_leader() or is_quorum(now.configuration, followers):
             return
         index = now.commit_index
     s.known.record_acknowledged(me, min(index, now.log.last_index))
@@ -121,6 +120,6 @@ def _may_have_acknowledged(s: Step, peer: str, leader: State, index: int) -> boo
 
     Such a server holds the entry, unless its disk lost it or a later leader overwrote it.
     """
-    states = (State(*s.known.latest[peer]), *s.known.lossy.get(peer, ()))
+    states = s.known.latest_and_lost_states(peer)
     term = leader.term_at(index)
     return any(state.term > leader.term or state.may_hold(index, term) for state in states)

@@ -49,7 +49,7 @@ def _record_vote(s: Step) -> str | None:
 
 @_rule("record lost entries", "", on.STEPS)
 def _record_log_loss_on_recovery(s: Step) -> str | None:
-    """Record what the node had before a restart in which its disk lost entries or the term.
+    """Record the node's state before a restart in which its disk lost entries or the term.
 
     This rule never reports a violation itself.
     """
@@ -284,22 +284,22 @@ def _record_compacted_commits(s: Step, start: int) -> tuple[int, int] | None:
 
 @_rule("only current-term entries commit directly", "§5.4.2", on.LEADER_COMMITS, "commit_index")
 def _check_commits_current_term(s: Step) -> str | None:
-    before, now = s.before, s.now
-    if before is None or not now.is_leader or now.commit_index <= before.commit_index:
+    if not s.committed_as_leader():
         return None
-    index = now.commit_index
+    index = s.now.commit_index
     term = s.term_at(index)
-    if term is None or term == now.term or _is_acknowledged_by_all(s, index):
+    if term is None or term == s.now.term or _is_acknowledged_by_all(s, index):
         return None
     s.index = index
-    return f"directly committed index {index} of term {term} as leader of term {now.term}"
+    return f"directly committed index {index} of term {term} as leader of term {s.now.term}"
 
 
 def _is_acknowledged_by_all(s: Step, index: int) -> bool:
-    """Return whether every server stores an entry and has told the leader so (§5.4.2).
+    """Return whether every server stores an entry and has acknowledged it (§5.4.2).
 
-    Any later leader then has the entry, unless other voters can elect it. What the servers store is
-    not enough, because a leader that counts only a majority is often that lucky.
+    Any later leader then has the entry, unless other voters can elect it. We require the
+    acknowledgements too: a leader that wrongly counts only a majority often commits an entry that
+    all servers happen to store.
     """
     now = s.now
     if now.match is None or len(s.known.voter_sets) > 1:
@@ -317,12 +317,11 @@ def _is_acknowledged_by_all(s: Step, index: int) -> bool:
     needs="members",
 )
 def _check_committed_on_majority(s: Step) -> str | None:
-    before, now = s.before, s.now
-    if before is None or not now.is_leader or now.commit_index <= before.commit_index:
+    if not s.committed_as_leader():
         return None
-    index = now.commit_index
+    index = s.now.commit_index
     holders = find_holders(s, index)
-    if is_quorum(now.configuration, holders):
+    if is_quorum(s.now.configuration, holders):
         return None
     s.index, s.supporters = index, holders
     verb = "holds" if len(holders) == 1 else "hold"

@@ -33,33 +33,31 @@ def is_quorum(configuration: Any, nodes: set[str]) -> bool:
 
 def find_holders(s: Step, index: int) -> set[str]:
     """Return the members that hold the leader's entry, or did until their disk lost it."""
-    term, states = s.term_at(index), s.known.latest_states
-    holders = set()
-    for node in s.now.configuration.members():
-        if node == s.node.id or node not in states:  # an unmonitored node is assumed to have it
-            holders.add(node)
-            continue
-        if any(one.may_hold(index, term) for one in (states[node], *s.known.lossy.get(node, ()))):
-            holders.add(node)
-    return holders
+    term = s.term_at(index)
+
+    def is_holder(node: str) -> bool:
+        if node == s.node.id or node not in s.known.latest:
+            return True  # an unmonitored node is assumed to have the entry
+        return any(state.may_hold(index, term) for state in s.known.latest_and_lost_states(node))
+
+    return set(filter(is_holder, s.now.configuration.members()))
 
 
 def _find_electors(s: Step) -> set[str]:
     """Return the members that may have elected the new leader."""
     known, me, term = s.known, s.node.id, s.now.term
-    states = known.latest_states
     # If each term belongs to one server, nobody needs to store a vote. A voter has at least
     # adopted the term.
     stores_votes = any(voter != candidate for _, voter, candidate in known.votes_cast)
-    electors = set()
-    for node in s.now.configuration.members():
-        if node == me or node not in states or (term, node, me) in known.votes_cast:
-            electors.add(node)
-        elif not stores_votes:
-            had_states = (states[node], *known.lossy.get(node, ()))
-            if any(state.term >= term for state in had_states):
-                electors.add(node)
-    return electors
+
+    def may_have_voted(node: str) -> bool:
+        if node == me or node not in known.latest or (term, node, me) in known.votes_cast:
+            return True
+        if stores_votes:
+            return False
+        return any(state.term >= term for state in known.latest_and_lost_states(node))
+
+    return set(filter(may_have_voted, s.now.configuration.members()))
 
 
 def _has_contested_term(s: Step) -> bool:
@@ -68,12 +66,11 @@ def _has_contested_term(s: Step) -> bool:
 
 
 def _check_quorums_intersect(s: Step) -> str | None:
-    before, now = s.before, s.now
-    seen = s.known.quorums.setdefault(now.configuration, Quorums([], []))
+    seen = s.known.quorums.setdefault(s.now.configuration, Quorums([], []))
     if s.became_leader():
         return _check_election_quorum(s, seen, _find_electors(s))
-    if before is not None and now.is_leader and now.commit_index > before.commit_index:
-        return _check_commit_quorum(s, seen, find_holders(s, now.commit_index))
+    if s.committed_as_leader():
+        return _check_commit_quorum(s, seen, find_holders(s, s.now.commit_index))
     return None
 
 

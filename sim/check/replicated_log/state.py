@@ -97,7 +97,7 @@ class ClusterRecord:
         excepted: The names of the rules that the scenario leaves out.
         ignored: Those, and the names of the rules that have failed already.
         compares_quorums: Whether `quorums.QUORUMS_INTERSECT` is checked.
-        quorums: What that rule has seen, by configuration.
+        quorums: The quorums that this rule has recorded, by configuration.
         voter_sets: The voters of each configuration that a node has used.
         leaders: The leader of each term.
         elected_in: The event that made each term's leader.
@@ -197,6 +197,10 @@ class ClusterRecord:
         """Return the term of the entry that was committed at ``index``, if it is known."""
         entry = self.committed.get(index)
         return self.compacted_terms.get(index) if entry is None else int(entry.term)
+
+    def latest_and_lost_states(self, node: str) -> tuple[State, ...]:
+        """Return a node's latest state, and its state before each loss by its disk."""
+        return (State(*self.latest[node]), *self.lossy.get(node, ()))
 
     def record_voters(self, configuration: Any) -> None:
         """Record the voters of a configuration. A server that has yet to join knows none."""
@@ -346,6 +350,11 @@ class Step:
         """Return whether the node became leader of a new term in this step."""
         before, now = self.before, self.now
         return now.is_leader and (before is None or not before.is_leader or before.term != now.term)
+
+    def committed_as_leader(self) -> bool:
+        """Return whether the node is a leader that advanced its commit index in this step."""
+        before, now = self.before, self.now
+        return before is not None and now.is_leader and now.commit_index > before.commit_index
 
     def cite_entry(self, index: int, entry: Any) -> None:
         """Set ``index`` and ``entry``, and ``other`` to a node that has it there, if any does."""

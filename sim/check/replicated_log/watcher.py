@@ -1,7 +1,7 @@
 """Checks the Raft invariants on the steps that `monitors` passes on, and derives the verdict.
 
-The first violation decides the verdict. Unless it is of a guarantee, checking goes on, so that the
-report can say whether one broke later.
+The first violation decides the verdict. If that rule is not a guarantee, checking goes on, so that
+the report can say whether a guarantee broke later.
 """
 
 from __future__ import annotations
@@ -102,7 +102,7 @@ class _Obstacle(NamedTuple):
 
 
 class Consequences(NamedTuple):
-    """What a run showed after its first violation, which was of no guarantee.
+    """The violations of a run in which the first rule to fail was not a guarantee.
 
     Attributes:
         rules: The names of the rules that failed, other than guarantees.
@@ -215,9 +215,10 @@ class ReplicatedLogInvariants:
         return self._doubtful
 
     def consequences(self) -> Consequences | None:
-        """Say what else broke, if the first violation was of no guarantee. Call `result` first.
+        """Return what else broke, or None if the first rule to fail was a guarantee.
 
-        Return None also if no guarantee broke only because checking could not go on.
+        It is also None if checking stopped early, since a guarantee may then have broken unseen.
+        Call `result` first.
         """
         first, later = self._first_failure(), self._broken_guarantee
         if first is None or first.rule.is_guarantee:
