@@ -8,7 +8,7 @@
 * Failure detectors, from a `suspicion_timeline` per pair of nodes: `detectors` checks their
   properties, `qos` measures their quality of service from `detector_episodes`.
 * What every front end reports: `run_facts`, based on the above and on `node_stops`, `suspicions`,
-  `rumors` and `observation_kinds`.
+  `commit_records`, `rumors` and `observation_kinds`.
 * Confidence intervals: `stats`, based on `probability_distributions`.
 """
 

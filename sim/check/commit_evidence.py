@@ -7,7 +7,7 @@ from typing import Any
 
 from splitbrain.protocols.contract import field_of, kind_of
 from splitbrain.sim.check.agreement import ObservationRecord
-from splitbrain.sim.check.commit import Transaction
+from splitbrain.sim.check.commit_records import Transaction
 from splitbrain.sim.check.result import Skipped
 
 NO_COUNTED = Skipped("AC4", "Counted(tx, participant) when the coordinator receives a vote")

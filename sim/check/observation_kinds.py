@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Container, Mapping
 
 from splitbrain.protocols.contract import field_of, has_role, kind_of
-from splitbrain.sim.check.commit import parse_vote_or_decision
+from splitbrain.sim.check.commit_records import parse_vote_or_decision
 from splitbrain.sim.programs.output import TRACE_ONLY
 
 # This table and the next two map a kind of observation to the fields that it must have.

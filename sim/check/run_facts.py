@@ -20,7 +20,12 @@ from functools import cached_property
 from typing import Any
 
 from splitbrain.protocols.contract import field_of, kind_of
-from splitbrain.sim.check.commit import Doubt, Transaction, collect_doubts, collect_transactions
+from splitbrain.sim.check.commit_records import (
+    Doubt,
+    Transaction,
+    collect_doubts,
+    collect_transactions,
+)
 from splitbrain.sim.check.convergence import Convergence, ReplicaTrace
 from splitbrain.sim.check.elections import (
     STEPPED,

@@ -20,12 +20,9 @@ from splitbrain.sim.check.agreement import (
     is_acceptor,
     read_acceptance,
 )
-from splitbrain.sim.check.commit import (
-    check_commit_properties,
-    collect_transactions,
-    parse_vote_or_decision,
-)
+from splitbrain.sim.check.commit import check_commit_properties
 from splitbrain.sim.check.commit_evidence import NO_COUNTED, find_inconclusive_reasons
+from splitbrain.sim.check.commit_records import collect_transactions, parse_vote_or_decision
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.mutual_exclusion import is_inside
 from splitbrain.sim.check.result import Result, Unknown, Violated

@@ -22,7 +22,7 @@ from splitbrain.protocols.commit.two_phase import TwoPhaseCommit
 from splitbrain.protocols.values import MS, SECOND
 from splitbrain.reproduce.comparison_table import Row, Source
 from splitbrain.reproduce.two_phase_commit_costs import DELAY_US, Run, measure, run
-from splitbrain.sim.check.commit import collect_transactions, in_doubt_periods
+from splitbrain.sim.check.commit_records import collect_transactions, in_doubt_periods
 
 _GRAY = Source(
     "Gray, Lamport, ACM TODS 31(1), 2006 (MSR-TR-2003-96)",

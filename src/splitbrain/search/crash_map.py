@@ -34,7 +34,7 @@ from splitbrain.scenarios.checks.transaction_names import name_transactions
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
-from splitbrain.sim.check.commit import Transaction, format_tx_id
+from splitbrain.sim.check.commit_records import Transaction, format_tx_id
 from splitbrain.sim.check.step_watchers import add_after_step_callback
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.network_rules import PASS, Drop, Envelope, Rule, Stage, Verdict

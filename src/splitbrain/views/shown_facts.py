@@ -17,7 +17,7 @@ from splitbrain.report.run_timeline.leaders import tenures_by_group
 from splitbrain.report.run_timeline.record import RunRecord, Untraced
 from splitbrain.report.run_timeline.transactions import Transactions
 from splitbrain.report.run_timeline.values import as_data, distinct_names, format_value, revive
-from splitbrain.sim.check.commit import Doubt, Transaction
+from splitbrain.sim.check.commit_records import Doubt, Transaction
 from splitbrain.sim.check.elections import Leadership
 from splitbrain.sim.check.node_stops import NodeStop, spans_by_node
 from splitbrain.sim.check.observation_kinds import is_hashable

@@ -21,7 +21,8 @@ from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.loader import load_scenario
 from splitbrain.scenarios.runner import run_scenario
-from splitbrain.sim.check.commit import check_commit_properties, collect_transactions
+from splitbrain.sim.check.commit import check_commit_properties
+from splitbrain.sim.check.commit_records import collect_transactions
 from splitbrain.sim.check.linearizable import analyse_history
 from splitbrain.sim.check.result import Counterexample
 from splitbrain.sim.check.workloads.final_reads import check_final_set

@@ -9,12 +9,8 @@ import pytest
 from splitbrain.protocols.commit.messages import Began, Counted, Decided, InDoubt, Voted
 from splitbrain.protocols.consensus.paxos import Chosen, Proposed
 from splitbrain.sim.check.agreement import check_agreement_and_validity
-from splitbrain.sim.check.commit import (
-    MAY_BLOCK,
-    check_commit_properties,
-    collect_transactions,
-    in_doubt_periods,
-)
+from splitbrain.sim.check.commit import MAY_BLOCK, check_commit_properties
+from splitbrain.sim.check.commit_records import collect_transactions, in_doubt_periods
 
 TX = ("n1", 1, 1)
 

@@ -11,7 +11,7 @@ from itertools import pairwise
 import pytest
 
 from splitbrain.search.crash_map import _fate
-from splitbrain.sim.check.commit import Transaction
+from splitbrain.sim.check.commit_records import Transaction
 from splitbrain.views.plots.in_doubt import doubt_intervals, transaction_outcomes
 from splitbrain.views.plots.rumor_spread import _spreads
 from splitbrain.views.plots.suspicion_data import suspicion_intervals

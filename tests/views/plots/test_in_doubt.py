@@ -10,7 +10,7 @@ import pytest
 
 import splitbrain as sb
 from splitbrain.scenarios.runs.result import RunResult
-from splitbrain.sim.check.commit import collect_transactions, in_doubt_periods
+from splitbrain.sim.check.commit_records import collect_transactions, in_doubt_periods
 from splitbrain.views.plots import PlotError, view
 from splitbrain.views.plots.in_doubt import doubt_intervals, transaction_outcomes
 from splitbrain.views.plots.registry import WHOLE_RUN, default_plot_kind

@@ -16,7 +16,7 @@ import msgspec
 
 from splitbrain.protocols.canonical import to_json_key
 from splitbrain.report.diagnosis.model import Cause
-from splitbrain.sim.check.commit import format_tx_id
+from splitbrain.sim.check.commit_records import format_tx_id
 from splitbrain.sim.trace.replay import StateReplay
 from splitbrain.sim.trace.validate import Event
 

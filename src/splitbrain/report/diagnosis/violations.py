@@ -25,7 +25,7 @@ from splitbrain.scenarios.checks.leadership import ONE_LEADER
 from splitbrain.scenarios.checks.transaction_names import name_transactions
 from splitbrain.scenarios.runs.initial_states import initial_states
 from splitbrain.sim.check import commit, detector_timing, detectors, gossip
-from splitbrain.sim.check.commit import format_tx_id
+from splitbrain.sim.check.commit_records import Transaction, collect_transactions, format_tx_id
 from splitbrain.sim.check.evidence import to_trace_form
 from splitbrain.sim.check.liveness import PROGRESS
 from splitbrain.sim.cluster.outbox import DiskWaits
@@ -89,7 +89,7 @@ def _explain_undecided(
         time_us, *_ = observation
         if time_us <= counterexample.time_us:
             observations.append(observation)
-    transactions = commit.collect_transactions(observations, run.cluster.byzantine).values()
+    transactions = collect_transactions(observations, run.cluster.byzantine).values()
     other_txs = frozenset(repr(to_trace_form(one.tx)) for one in transactions) - {repr(tx)}
     for transaction in transactions:
         if to_trace_form(transaction.tx) != tx:
@@ -102,7 +102,7 @@ def _explain_undecided(
             yield cause
 
 
-def _wait_for_vote(transaction: commit.Transaction) -> Wait | None:
+def _wait_for_vote(transaction: Transaction) -> Wait | None:
     """Return the coordinator's wait for the first participant whose yes it has not counted."""
     coordinator = transaction.coordinator
     missing = [node for node in transaction.participants if node not in transaction.counted]
@@ -119,7 +119,7 @@ def _wait_for_vote(transaction: commit.Transaction) -> Wait | None:
     )
 
 
-def _wait_for_decision(past: Past, node: str, transaction: commit.Transaction) -> Wait | None:
+def _wait_for_decision(past: Past, node: str, transaction: Transaction) -> Wait | None:
     """Return a participant's wait for the coordinator, unless another node may hold it up."""
     coordinator = transaction.coordinator
     deciders = {decider for _, decider, *_ in transaction.decided}

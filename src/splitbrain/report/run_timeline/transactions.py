@@ -29,12 +29,7 @@ from splitbrain.report.run_timeline.faults import find_stops
 from splitbrain.report.run_timeline.model import MAX_LINES
 from splitbrain.report.run_timeline.operations import format_call
 from splitbrain.scenarios.checks.transaction_names import TransactionNames
-from splitbrain.sim.check.commit import (
-    Decision,
-    Doubt,
-    Transaction,
-    format_tx_id,
-)
+from splitbrain.sim.check.commit_records import Decision, Doubt, Transaction, format_tx_id
 
 if TYPE_CHECKING:
     from splitbrain.report.diagnosis.model import Cause

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain.report.number_format import duration
-from splitbrain.sim.check.commit import Transaction, TransactionStep
+from splitbrain.sim.check.commit_records import Transaction, TransactionStep
 from splitbrain.views.plots.canvas import font_scale, paper
 from splitbrain.views.plots.errors import PlotError
 from splitbrain.views.plots.fault_names import with_faults
