@@ -18,6 +18,7 @@ from splitbrain.views.plots.single_run_results import view
 from splitbrain.views.plots.stored_plots import choose_plots
 from splitbrain.views.plots.style import draw_in_user_style, plot_style, shorten_label
 from tests.report.timelines import COMMIT, run_of
+from tests.views.plots.default_plots import all_texts
 
 pytestmark = pytest.mark.moderate
 
@@ -62,9 +63,7 @@ def plotted(run, kind=None, *, window=None, **canvas):
 
 
 def labels(run, kind=None, **options):
-    from matplotlib.text import Text
-
-    return [text.get_text() for text in plotted(run, kind, **options).findobj(Text)]
+    return all_texts(plotted(run, kind, **options))
 
 
 @pytest.fixture(scope="module")

@@ -12,7 +12,8 @@ from splitbrain.views.plots.canvas import Canvas
 from splitbrain.views.plots.plot_filters import Choice
 from splitbrain.views.plots.setting_names import setting_words
 from splitbrain.views.plots.style import plot_style
-from splitbrain.views.plots.sweep_figure import _x_positions, sweep_figure
+from splitbrain.views.plots.sweep_axis import x_positions
+from splitbrain.views.plots.sweep_figure import sweep_figure
 
 pytestmark = pytest.mark.moderate
 
@@ -55,7 +56,7 @@ def note(figure):
     ],
 )
 def test_quantities_are_placed_to_scale(values, positions, scale):
-    assert _x_positions(values) == (pytest.approx(positions), scale)
+    assert x_positions(values) == (pytest.approx(positions), scale)
 
 
 @pytest.mark.slow
@@ -91,9 +92,9 @@ def test_a_negative_sample_keeps_the_whole_interval():
     ],
 )
 def test_a_geometric_series_gets_a_logarithmic_axis_only_in_an_image(values, scale):
-    assert _x_positions(values)[1] == scale
+    assert x_positions(values)[1] == scale
     with Canvas(is_returned=True).applied():
-        assert _x_positions(values)[1] == ""
+        assert x_positions(values)[1] == ""
 
 
 @pytest.mark.parametrize(

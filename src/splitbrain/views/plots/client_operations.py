@@ -31,6 +31,7 @@ if TYPE_CHECKING:
 
 
 OK, FAIL, INFO = COLOURS[0], COLOURS[1], COLOURS[3]
+FITTED_OK = COLOURS[2]
 _OUTAGE_STYLE: Any = {
     "facecolor": "#FBE3D0",
     "edgecolor": FAIL,
@@ -70,7 +71,7 @@ def outcomes_panel(run: RunView) -> list[Panel]:
 
 def outcome_colour(run: RunView, kind: str) -> str:
     """Return the colour of an outcome. In a default plot, blue is left to the leaders."""
-    return COLOURS[2] if kind == "ok" and run.is_fitted else _OUTCOME_STYLES[kind][0]
+    return FITTED_OK if kind == "ok" and run.is_fitted else _OUTCOME_STYLES[kind][0]
 
 
 def outcome_lanes(run: RunView, out: Unavailability | None = None) -> list[Lane]:

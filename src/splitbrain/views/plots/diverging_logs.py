@@ -112,11 +112,11 @@ def _draw_table(
         for column, index in enumerate(indexes):
             if (term := log.get(index)) is None:
                 continue
-            # A cell lies within the panel, so the layout need not take the time to measure it.
             is_lost = logs is found.before and (node, index, term) in found.overwritten
             corner = left + column * width, 1 - (row + _HEADER_ROWS + 0.92) * height
             cell = Rectangle(corner, width, 0.84 * height, transform=axes.transAxes, clip_on=False)
             fill, text_colour = (paper(), ink()) if index in later else (colours[term], "black")
+            # A cell lies within the panel, so the layout need not take the time to measure it.
             cell.set(facecolor=fill, edgecolor=ink(), lw=0.4, in_layout=False)
             if is_lost:
                 cell.set(edgecolor=VIOLATION_COLOUR, lw=1.6, zorder=2)

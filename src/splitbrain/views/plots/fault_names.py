@@ -53,7 +53,7 @@ def _place_names(run: RunView, magnification: float) -> list[_Name]:
     # From right to left, so that a label rises above the later ones, and no pointer crosses them.
     faults = [fault for _, fault, _ in visible_faults(run)]
     for fault in reversed(faults):
-        text = _word(fault, faults)
+        text = _label_of(fault, faults)
         at_us = max(fault.start_us, run.begin_us)
         at = (at_us - run.begin_us) / (run.end_us - run.begin_us)
         width = (len(text) + 2) * _CHAR_WIDTH * magnification
@@ -66,7 +66,7 @@ def _place_names(run: RunView, magnification: float) -> list[_Name]:
     return names
 
 
-def _word(fault: FaultSpan, faults: Sequence[FaultSpan]) -> str:
+def _label_of(fault: FaultSpan, faults: Sequence[FaultSpan]) -> str:
     """Add the end to a fault's name if its band overlaps another, and could be mistaken for it."""
     end_us = fault.end_us
     if end_us is None or not fault.lasts:

@@ -26,7 +26,7 @@ from splitbrain.views.plots.silence import most_telling_silences, shows_initial_
 from splitbrain.views.plots.single_run_results import RunView
 from splitbrain.views.plots.style import COLOURS, Panel, shorten_label, time_figure
 from splitbrain.views.plots.suspicion import MAX_PANELS, check_reported, level_panels
-from splitbrain.views.plots.suspicion_data import Pair, levels, shown_suspicions
+from splitbrain.views.plots.suspicion_data import Pair, levels, order_detectors, shown_suspicions
 from splitbrain.views.plots.suspicion_rows import suspicions_panel
 from splitbrain.views.plots.swimlanes import (
     Lane,
@@ -57,7 +57,8 @@ def fitted_operations_figure(run: RunView) -> Figure:
     panels = [*differences_panel(run), *operations]
     if has_events or run.details().catch_ups or not operations:
         return time_figure(run, with_faults(run, [nodes, *panels]), note)
-    return time_figure(run, with_faults(run, panels, rows_at=int(names_faults_in_place(run))))
+    rows_at = 1 if names_faults_in_place(run) else 0
+    return time_figure(run, with_faults(run, panels, rows_at))
 
 
 def fitted_roles_figure(run: RunView) -> Figure:
@@ -83,9 +84,10 @@ def fitted_suspicion_figure(run: RunView, pairs: Sequence[Pair]) -> Figure:
     if unexplained or not (suspicions or silences):
         check_reported(run, unexplained)
     timed = (name for one in silences.values() for name in one.timeouts)
-    known = dict.fromkeys([*timed, *(key[0] for key in (*run.facts.suspicions, *levels(run)))])
-    detectors = sorted(known, key=[*run.thresholds, *known].index)
-    panels += (silence_panel(run, *one, suspicions, detectors) for one in silences.items())
+    reporting = (key[0] for key in (*run.facts.suspicions, *levels(run)))
+    detectors = order_detectors(run, [*timed, *reporting])
+    for pair, own in silences.items():
+        panels.append(silence_panel(run, pair, own, suspicions, detectors))
     panels.append(suspicions_panel(run, suspicions, detectors, has_letters=not panels))
     notes = []
     if any(shows_initial_grace(run, one) for one in silences.values()):

@@ -73,11 +73,10 @@ def roles_figure(
     def draw(axes: Axes) -> None:
         _draw_leaders(axes, run, nodes, led, overlay(axes, run, nodes) if overlay else ())
 
-    rows = len(nodes) + bool(_lost_majorities(run))
+    rows = len(nodes) + 1 if _lost_majorities(run) else len(nodes)
+    height = lanes_height(rows) + (0.35 if run.is_fitted else 0.1)
     below = latency_panels(run) if operations is None else operations
-    panels = with_faults(
-        run, [(lanes_height(rows) + (0.35 if run.is_fitted else 0.1), draw), *below]
-    )
+    panels = with_faults(run, [(height, draw), *below])
     more = hidden_nodes_note(run, nodes, (one.node for one in led), "never led")
     if logs := logs_panel(run):
         more = f"{more} · {logs_note(run)}" if more else logs_note(run)

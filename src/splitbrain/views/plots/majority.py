@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from itertools import pairwise
+from typing import TYPE_CHECKING, Any
 
 from splitbrain.report.run_timeline.faults import cuts_at
 from splitbrain.report.run_timeline.leaders import WITHOUT_TERMS
@@ -11,6 +12,9 @@ from splitbrain.report.run_timeline.partitions import separates
 from splitbrain.report.run_timeline.record import RunRecord
 from splitbrain.sim.check.suspicion_timeline import Span
 from splitbrain.sim.trace.replay import StateReplay
+
+if TYPE_CHECKING:
+    from splitbrain.sim.trace.validate import Event
 
 _MAX_WORK = 2_000_000
 """The limit on pairs of voters times changes, above which a plot does without the majority."""
@@ -60,16 +64,28 @@ def _has_majority(
     return False
 
 
-def _read_voters(record: RunRecord) -> list[str]:
-    """Return the voters of the first configuration, or else the nodes that have a role."""
+def replay_boots(record: RunRecord) -> Iterator[tuple[Event, Mapping[str, Any]]]:
+    """Yield each boot in the trace, with the node's fields after it."""
     replay = StateReplay(record.initial_states())
-    with_role: dict[str, None] = {}
     for boot in record.events_with(b'"kind":"start"'):
         replay.apply(boot)
-        fields = replay.fields(boot["node"])
-        match fields.get("configuration"):
-            case {"voters": [str(), *_] as voters}:  # a spare server has none
-                return list(voters)
+        yield boot, replay.fields(boot["node"])
+
+
+def configured_voters(fields: Mapping[str, Any]) -> list[str]:
+    """Return the voters in a node's field ``configuration``. A spare server has none."""
+    match fields.get("configuration"):
+        case {"voters": [str(), *_] as voters}:
+            return list(voters)
+    return []
+
+
+def _read_voters(record: RunRecord) -> list[str]:
+    """Return the voters of the first configuration, or else the nodes that have a role."""
+    with_role: dict[str, None] = {}
+    for boot, fields in replay_boots(record):
+        if voters := configured_voters(fields):
+            return voters
         if "role" in fields:
             with_role[boot["node"]] = None
     return list(with_role)

@@ -18,9 +18,8 @@ from splitbrain.sim.check.convergence import CatchUp, Difference, Disagreement
 from splitbrain.sim.check.observation_kinds import documented_kind
 from splitbrain.sim.check.stream import NodeEvent
 from splitbrain.sim.cluster import OperationRecord
-from splitbrain.sim.trace.replay import StateReplay
 from splitbrain.views.plots.listed_operations import MAX_LISTED, ListedOperation, list_operations
-from splitbrain.views.plots.majority import find_lost_majorities
+from splitbrain.views.plots.majority import configured_voters, find_lost_majorities, replay_boots
 from splitbrain.views.plots.observation_labels import observation_labels
 
 _MAX_LABELLED = 12  # observations of one kind
@@ -99,21 +98,18 @@ class LazyDetails:
 def _read_details(record: RunRecord) -> RunDetails:
     is_short = len(record.history) <= MAX_LISTED
     convergence = record.convergence
-    voters = _read_voters(record)
-    has_fixed_voters = not voters and not any(find_configurations(record))
+    elects_with_fixed_voters = not find_configurations(record) and bool(record.states.roles)
     return RunDetails(
         history=list_operations(record.history) if is_short else (),
         rare_operations=() if is_short else list_operations(_find_rare(record.history)),
         marks=_read_marks(record),
-        voters=voters,
+        voters=_read_voters(record),
         catch_ups=convergence.catch_ups,
         compared_field=convergence.field,
         differences=convergence.differences,
         disagreements=convergence.disagreements,
         commit_points=dict(record.untraced.commit_points),
-        lost_majorities=find_lost_majorities(record)
-        if has_fixed_voters and record.states.roles
-        else (),
+        lost_majorities=find_lost_majorities(record) if elects_with_fixed_voters else (),
     )
 
 
@@ -125,14 +121,11 @@ def _read_voters(record: RunRecord) -> list[Voters]:
     ]
     if not changes:
         return []
-    replay = StateReplay(record.initial_states())
-    for boot in record.events_with(b'"kind":"start"'):
+    for boot, fields in replay_boots(record):
         if boot["t"] >= changes[0].from_us:
             break
-        replay.apply(boot)
-        match replay.fields(boot["node"]).get("configuration"):
-            case {"voters": [str(), *_] as voters}:  # a spare server has none
-                return [Voters(boot["t"], format_nodes(voters)), *changes]
+        if voters := configured_voters(fields):
+            return [Voters(boot["t"], format_nodes(voters)), *changes]
     return changes
 
 

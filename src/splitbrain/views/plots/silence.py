@@ -10,6 +10,7 @@ import math
 from bisect import bisect_left
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from itertools import pairwise
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain.report.number_format import duration
@@ -61,12 +62,12 @@ class _Deadline(NamedTuple):
 
 @dataclass(slots=True)
 class Silences:
-    """What a monitor knew of one target.
+    """The heartbeats and timeouts of one monitor and target.
 
     Attributes:
         heard_us: When a heartbeat arrived, or the monitor booted and began to wait for one.
         timeouts: The timeouts of each detector.
-        events: The trace events from which these were read, reduced to what that takes.
+        events: The trace events from which these were read, with only the keys that `add` reads.
     """
 
     heard_us: list[int] = field(default_factory=list)
@@ -163,9 +164,7 @@ def _periods(run: RunView, monitor: str, silences: Silences) -> list[Span]:
     """Return the silences that reach into the window. The monitor's crash ends one."""
     crashes = [start for start, _ in run.downs(monitor)]
     periods = []
-    for start, following in zip(
-        silences.heard_us, [*silences.heard_us[1:], run.end_us], strict=True
-    ):
+    for start, following in pairwise([*silences.heard_us, run.end_us]):
         later = bisect_left(crashes, start)
         end = min([following, run.end_us, *crashes[later : later + 1]])
         if start <= end and end >= run.begin_us:

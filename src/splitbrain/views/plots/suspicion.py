@@ -30,6 +30,7 @@ from splitbrain.views.plots.suspicion_data import (
     ShownSuspicion,
     choose_pairs,
     levels,
+    order_detectors,
     pair_name,
     shown_suspicions,
     suspicion_intervals,
@@ -44,6 +45,7 @@ if TYPE_CHECKING:
 
 MAX_PANELS = 6
 MAX_SUSPICION_LANES = 16
+_PANEL_HEIGHT = 1.45  # inches
 _WITHOUT_CURVE = "#5A5A5A"
 
 
@@ -63,13 +65,13 @@ def suspicion_figure(
     chosen = list(pairs) or choose_pairs(run, sampled)
     sampled = sampled or replay_levels(run, chosen)
     _check(chosen, [*sampled, *suspicions])
-    available = dict.fromkeys(key[0] for key in (*sampled, *suspicions) if key[1:] in chosen)
-    detectors = sorted(available, key=[*run.thresholds, *available].index)
+    available = (key[0] for key in (*sampled, *suspicions) if key[1:] in chosen)
+    detectors = order_detectors(run, available)
     with_levels = [d for d in detectors if any((d, *pair) in sampled for pair in chosen)]
     shown = with_levels[:MAX_PANELS]
 
     def panel(detector: str) -> Panel:
-        return 1.45, lambda axes: _draw_levels(axes, run, detector, chosen, sampled)
+        return _PANEL_HEIGHT, lambda axes: _draw_levels(axes, run, detector, chosen, sampled)
 
     visible = group_by(shown_suspicions(run), lambda one: (one.detector, one.monitor, one.target))
     others = [] if pairs else _other_suspicions(chosen, visible)
@@ -104,8 +106,8 @@ def suspicion_figure(
 def level_panels(run: RunView, pairs: Sequence[Pair]) -> list[Panel]:
     """Return a panel for each detector that has levels for some of the ``pairs``."""
     sampled = levels(run) or replay_levels(run, pairs)
-    found = dict.fromkeys(key[0] for key in sampled if key[1:] in pairs)
-    detectors = sorted(found, key=[*run.thresholds, *found].index)[:MAX_PANELS]
+    available = (key[0] for key in sampled if key[1:] in pairs)
+    detectors = order_detectors(run, available)[:MAX_PANELS]
 
     def draw(axes: Axes, detector: str) -> None:
         _draw_levels(axes, run, detector, pairs, sampled)
@@ -113,7 +115,7 @@ def level_panels(run: RunView, pairs: Sequence[Pair]) -> list[Panel]:
         if detector == detectors[0]:
             _legend(axes, pairs, "")
 
-    return [(1.45, partial(draw, detector=detector)) for detector in detectors]
+    return [(_PANEL_HEIGHT, partial(draw, detector=detector)) for detector in detectors]
 
 
 def check_reported(run: RunView, pairs: Sequence[Pair]) -> None:

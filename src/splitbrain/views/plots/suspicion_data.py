@@ -63,6 +63,12 @@ def shown_suspicions(run: RunView) -> list[ShownSuspicion]:
     return shown
 
 
+def order_detectors(run: RunView, names: Iterable[str]) -> list[str]:
+    """Return the distinct names of detectors, beginning with those that have a threshold."""
+    distinct = dict.fromkeys(names)
+    return sorted(distinct, key=[*run.thresholds, *distinct].index)
+
+
 def pair_name(pair: tuple[str, str]) -> str:
     """Format a (monitor, target) pair as ``n1 → n2``."""
     return f"{pair[0]} → {pair[1]}"

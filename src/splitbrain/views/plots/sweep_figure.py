@@ -9,24 +9,17 @@ from __future__ import annotations
 import math
 import textwrap
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from itertools import pairwise
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime.text import join_with_and, pluralize
 from splitbrain.report.metric_labels import Label, label_of
 from splitbrain.scenarios.reading.overrides import format_setting
-from splitbrain.sim.units import (
-    UnitError,
-    parse_bandwidth,
-    parse_duration,
-    parse_probability,
-    parse_size,
-)
 from splitbrain.views.plots.canvas import current_canvas, ink
 from splitbrain.views.plots.errors import PlotError
-from splitbrain.views.plots.setting_names import setting_words, short_path
+from splitbrain.views.plots.setting_names import short_path
 from splitbrain.views.plots.style import (
     DASHES,
     MARKERS,
@@ -37,6 +30,7 @@ from splitbrain.views.plots.style import (
     shorten_label,
     truncate_label,
 )
+from splitbrain.views.plots.sweep_axis import XAxis, choose_x_axis, setting_name, x_positions
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -49,11 +43,9 @@ if TYPE_CHECKING:
 
 MAX_PANELS = 12
 _MAX_DEFAULT_PANELS = 4  # more would not be legible on a slide
-_MAX_LABELS = 8  # this many tick labels fit side by side under a panel
 _MAX_LABEL_LENGTH = 40
 _MAX_FAULTS = 3
 _MAX_LINK_LENGTH = 100
-_MAX_UNEVENNESS = 1.12  # the largest ratio of a geometric series, divided by its smallest
 _SLIDE_SIZE = (6.8, 3.825)
 """Inches at the base font size, in the ratio 16:9. A figure grows with its font."""
 _SLIDE_STYLE: Any = {
@@ -140,7 +132,7 @@ def sweep_figure(
     width, height = _SLIDE_SIZE
     size = width * max(1, columns / 2.5), height * max(1, rows / 2)
     figure, grid = current_canvas().subplots(size, [1] * rows, columns, share=False)
-    x_axis = _choose_x_axis(sweep)
+    x_axis = choose_x_axis(sweep)
     lines = _Lines(sweep, x_axis, found, panels)
     for axes, keys in zip(grid, panels, strict=False):
         label = label_of(keys[0])
@@ -160,7 +152,7 @@ def sweep_figure(
 
 
 def _name_in_title(sweep: Sweep | ManyRuns, path: str, values: Sequence[Any]) -> str:
-    name = _setting_name(sweep, path)
+    name = setting_name(sweep, path)
     if current_canvas().is_returned:
         return name
     if all(isinstance(value, bool) for value in values):  # its name is rarely a noun
@@ -195,33 +187,6 @@ def _note_lines(
         yield f"{omitted} more metrics are not shown"
 
 
-class _XAxis(NamedTuple):
-    """The setting on the x axis. Lines join its values only if it ``is_joined``."""
-
-    path: str
-    values: Sequence[Any]
-    name: str
-    is_joined: bool
-
-
-def _choose_x_axis(sweep: Sweep | ManyRuns) -> _XAxis:
-    """Choose the first setting that is a quantity, or for `sb.figure` simply the first."""
-    is_returned = current_canvas().is_returned
-    quantities = [vary for vary in sweep.vary if _are_ordered(vary[1])]
-    path, values = sweep.vary[0] if is_returned or not quantities else quantities[0]
-    return _XAxis(path, values, _setting_name(sweep, path), is_returned or bool(quantities))
-
-
-def _are_ordered(values: Sequence[Any]) -> bool:
-    """Return whether several values are quantities, or ranges of them such as ``150ms..300ms``."""
-    bounds = [
-        bound
-        for value in values
-        for bound in (value.split("..") if isinstance(value, str) else [value])
-    ]
-    return len(values) > 1 and bool(_parse_quantities(bounds))
-
-
 class _Lines:
     """The lines of a sweep's panels, each of which looks the same in every panel.
 
@@ -232,7 +197,7 @@ class _Lines:
     def __init__(
         self,
         sweep: Sweep | ManyRuns,
-        x_axis: _XAxis,
+        x_axis: XAxis,
         found: Sequence[Point],
         panels: Sequence[list[str]],
     ) -> None:
@@ -282,10 +247,10 @@ class _Lines:
             figure.legend(handles, labels, loc="outside right center")
 
 
-def _draw(axes: Axes, x_axis: _XAxis, lines: _Lines, keys: Sequence[str], label: Label) -> None:
+def _draw(axes: Axes, x_axis: XAxis, lines: _Lines, keys: Sequence[str], label: Label) -> None:
     values = x_axis.values
     found = [point for line in lines.points.values() for point in line]
-    ticks, spacing = _x_positions(values)
+    ticks, spacing = x_positions(values)
     cells = [point.cells[key] for point in found for key in keys]
     has_bars = any(cell.interval and cell.interval.low < cell.interval.high for cell in cells)
 
@@ -338,63 +303,12 @@ def _tick_labels_overlap(axes: Axes) -> bool:
     return any(start < end for (_, end), (start, _) in pairwise(spans))
 
 
-def _setting_name(sweep: Sweep | ManyRuns, path: str) -> str:
-    return (
-        short_path(path) if current_canvas().is_returned else setting_words(path, sweep.fault_nouns)
-    )
-
-
 def _value_label(value: object) -> str:
-
     return truncate_label(format_setting(value), _MAX_LABEL_LENGTH)
 
 
-def _x_positions(values: Sequence[Any]) -> tuple[list[float], str]:
-    """Place the values between 0 and ``len(values) - 1``, and name the scale unless it is linear.
-
-    Quantities get a linear scale if their labels fit, or else a logarithmic one, which an image
-    prefers for a geometric series. If neither has room, they are evenly spaced, as other values
-    always are.
-    """
-    steps = len(values) - 1
-    numbers = _parse_quantities(values)
-    if len(set(numbers)) < 2:
-        return [*range(len(values))], ""
-    scales = {"": numbers}
-    if min(numbers) > 0:
-        scales["log scale"] = [math.log(number) for number in numbers]
-        if _is_geometric(numbers) and not current_canvas().is_returned:
-            del scales[""]
-    for name, scaled in scales.items():
-        low, width = min(scaled), max(scaled) - min(scaled)
-        smallest_gap = min(b - a for a, b in pairwise(sorted(scaled)))
-        if smallest_gap * max(_MAX_LABELS, len(values)) >= width:
-            return [steps * (x - low) / width for x in scaled], name
-    return [sorted(numbers).index(number) for number in numbers], "not to scale"
-
-
-def _is_geometric(numbers: Sequence[float]) -> bool:
-    """Return whether three or more positive numbers grow by about one factor, as 10, 30, 100 do."""
-    steps = [*pairwise(sorted(set(numbers)))]
-    ratios, gaps = [b / a for a, b in steps], [b - a for a, b in steps]
-    unevenness = max(ratios) / min(ratios)
-    # The ratios of 10, 11, 12 are nearly equal too, but their differences are more so.
-    return len(steps) > 1 and unevenness <= _MAX_UNEVENNESS and unevenness < max(gaps) / min(gaps)
-
-
-def _parse_quantities(values: Sequence[Any]) -> list[float]:
-    """Return the values as numbers if all are quantities of one kind, or else an empty list."""
-    if all(type(value) in (int, float) and math.isfinite(value) for value in values):
-        return list(values)
-    for parse in (parse_duration, parse_size, parse_bandwidth, parse_probability):
-        with suppress(UnitError):
-            return [parse(value) for value in values]
-    return []
-
-
-def _line_label(settings: Mapping[str, Any], first: str) -> str:
-
-    others = (path for path in settings if path != first)
+def _line_label(settings: Mapping[str, Any], x_path: str) -> str:
+    others = (path for path in settings if path != x_path)
     return ", ".join(f"{short_path(path)}={format_setting(settings[path])}" for path in others)
 
 

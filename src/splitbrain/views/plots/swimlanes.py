@@ -183,7 +183,8 @@ def fault_lanes(run: RunView) -> list[Lane]:
     A default plot has no rows for a few faults, but it has one for the violation.
     """
     lanes = []
-    for letter, fault, lasted in () if names_faults_in_place(run) else visible_faults(run):
+    with_rows = () if names_faults_in_place(run) else visible_faults(run)
+    for letter, fault, lasted in with_rows:
         marks = () if lasted else (fault.start_us,)
         lanes.append(Lane(f"fault {letter}", lasted, FAULT, text=fault.text, marks=marks))
     if rest := lanes[MAX_FAULTS:]:
@@ -241,8 +242,9 @@ def shade(axes: Axes, run: RunView, *, letters: bool, with_stops: bool = False) 
     """
     if names_faults_in_place(run):
         for _, fault, lasted in visible_faults(run):
-            for start, end in lasted if fault.lasts or with_stops else ():
-                axes.axvspan(seconds(start), seconds(end), fc=_PALE_BAND, lw=0, zorder=0)
+            if fault.lasts or with_stops:
+                for start, end in lasted:
+                    axes.axvspan(seconds(start), seconds(end), fc=_PALE_BAND, lw=0, zorder=0)
             axes.axvline(seconds(fault.start_us), color=ink(), linewidth=0.8, zorder=0.8)
         return
     labels: dict[int, tuple[float, str]] = {}  # bands with nearly the same centre share a label

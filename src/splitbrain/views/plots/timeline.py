@@ -16,7 +16,7 @@ from splitbrain.views.plots.style import (
     seconds,
     time_figure,
 )
-from splitbrain.views.plots.suspicion_data import counts, suspicion_intervals
+from splitbrain.views.plots.suspicion_data import counts, order_detectors, suspicion_intervals
 from splitbrain.views.plots.swimlanes import (
     Lane,
     cut_off_intervals,
@@ -43,8 +43,7 @@ Overlay = Callable[["Axes", RunView, Sequence[str]], Sequence["Artist"]]
 def timeline_figure(run: RunView) -> Figure:
     """Plot each node's status (up, down, paused), the faults and each detector's suspicions."""
     nodes, note = nodes_panel(run)
-    present = dict.fromkeys(key[0] for key in suspicion_intervals(run))
-    detectors = sorted(present, key=[*run.thresholds, *present].index)
+    detectors = order_detectors(run, (key[0] for key in suspicion_intervals(run)))
     panels = [nodes, *fault_panel(run)]
     if detectors:
         panels.append((1.3, lambda axes: _draw_counts(axes, run, detectors, of_dead=False)))

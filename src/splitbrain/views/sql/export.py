@@ -102,7 +102,7 @@ class _Exporter:
         self._initial_states = source.beginnings or build_initial_states(self._header)
         self._nodes: dict[str, FieldTracker] = {}
         self._collector = OperationAndFaultCollector(self._header, source.result)
-        self._sent: dict[tuple[int | None, int], tuple[str | None, str, str, float]] = {}
+        self._sent: dict[tuple[int | None, int], tuple[str | None, str, str]] = {}
         self._sent_s: dict[int | None, float] = {}  # by step; a replayed copy comes at any time
         self._operations = OperationReplay()
         self._copies: dict[tuple[int | None, int], int] = {}
@@ -164,7 +164,7 @@ class _Exporter:
         for place, effect in enumerate(event.effects):
             if effect.send is not None:
                 endpoints = (event.node or "", effect.send)
-                self._sent[number, place] = (class_of(effect.value), *endpoints, at_s)
+                self._sent[number, place] = (class_of(effect.value), *endpoints)
                 self._sent_s[number] = at_s
             elif effect.observe:
                 observation = (class_of(effect.observe), bytes(effect.observe).decode())
@@ -222,7 +222,8 @@ class _Exporter:
         """Add the final rows: messages in flight, pending operations, faults and verdicts."""
         tables = self._tables
         for (cause, _), sent in self._sent.items():
-            tables["messages"].rows.append((*sent, None, "on its way", None, cause, None))
+            row = (*sent, self._sent_s[cause], None, "on its way", None, cause, None)
+            tables["messages"].rows.append(row)
         for pending in [*self._operations.operations.values()]:
             self._add_operation(pending)
         for one in self._collector.faults:

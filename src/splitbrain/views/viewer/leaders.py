@@ -90,17 +90,19 @@ def with_computed_standings(
     """Replace the ``traced`` changes of the nodes whose role, term or leader is a property.
 
     Args:
-        traced: What a `LeaderTracker` has found, by the position of the event on the page.
-        computed: What the run has recorded about those nodes, by event id.
+        traced: The changes that a `LeaderTracker` found, by the position of the event on the page.
+        computed: The changes that the run recorded for those nodes, by event id.
         events: The ids of the page's events.
         undone: The ids of the steps to leave out.
     """
     before: dict[str, Change] = {}
     shown: list[Change] = []
     for event, node, role, term, leader in computed:
-        if event < events.start and event not in undone:
+        if event in undone:
+            continue
+        if event < events.start:
             before[node] = (-1, node, role, term, leader)
-        elif event in events and event not in undone:
+        elif event in events:
             shown.append((event - events.start, node, role, term, leader))
     nodes = {change[1] for change in computed}
     others = [change for change in traced if change[1] not in nodes]
