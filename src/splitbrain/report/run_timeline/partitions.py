@@ -101,10 +101,4 @@ class Separations:
 
 def separates(cut: FaultRecord, node: str, peer: str) -> bool:
     """Return whether a partition blocks at least one direction between two nodes."""
-    sides_with_only_one = sum((node in side) != (peer in side) for side in cut.usage.groups)
-    if sides_with_only_one == 2:
-        return True
-    return any(
-        (node in senders and peer in receivers) or (peer in senders and node in receivers)
-        for senders, receivers in cut.usage.blocked
-    )
+    return cut.usage.cuts(node, peer) or cut.usage.cuts(peer, node)
