@@ -179,9 +179,8 @@ class _OutageSearch:
             if n_served:
                 recovered_us = max(recovered_us, self._served[0].end_us(0))
             # Under load nearly all gaps are like this, and their requests need not be examined.
-            if gap.length_us <= self._threshold_us and not self._causes.has_any(
-                proven_us, gap.to_us
-            ):
+            is_short = gap.length_us <= self._threshold_us
+            if is_short and not self._causes.has_any(proven_us, gap.to_us):
                 continue
             new_us = max(proven_us, recovered_us)  # earlier requests and faults are accounted for
             witnesses = list(self._pending(gap, new_us))
@@ -215,8 +214,7 @@ class _OutageSearch:
         def follows_cause(request: ClientOperation) -> bool:
             until_us = min(gap.to_us, request.end_us(self._end_us))
             # A request that was under way when a fault began may still have succeeded.
-            has_begun = _has_any(self._causes.fault_starts_us, new_us, until_us)
-            if has_begun:
+            if _has_any(self._causes.fault_starts_us, new_us, until_us):
                 return True
             # A client that was failing already, as in a minority, does not fail because of a heal.
             was_served = self._was_served(request.client, new_us)
@@ -224,9 +222,9 @@ class _OutageSearch:
 
         affected = self._delayed(gap, [*filter(follows_cause, witnesses)], later)
         affected = affected or self._stalled(gap, witnesses)
-        if not (affected and later):
-            return bool(affected)
-        return not self._is_partial(gap, affected, later[0], new_us)
+        if not affected:
+            return False
+        return not later or not self._is_partial(gap, affected, later[0], new_us)
 
     def _delayed_in_start_up(
         self, gap: Gap, witnesses: Sequence[ClientOperation], later: Sequence[ClientOperation]

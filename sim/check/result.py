@@ -221,9 +221,9 @@ class Counterexample:
         )
 
 
-# This is no field of Counterexample, whose wire number hashes its fields.
+# This is a subclass and not a flag, because the wire number of Counterexample hashes its fields.
 class Discarded(Counterexample):
-    """What was due has left no trace until the end, so nothing suggests that it is merely late."""
+    """A missed deadline whose subject left no trace, so nothing suggests that it is just late."""
 
     __slots__ = ()
 

@@ -443,21 +443,20 @@ def _describe_reset(fault: Reset, style: _Style) -> str:
     return style.instant(fault, f"the connections {ends} are reset")
 
 
-def _describe_replay(fault: OneMessage, style: _Style) -> str:
-    kind = f" {fault.type}" if fault.type else ""
+def _describe_replay(fault: OneMessage, style: _Style, kind: str, ends: str) -> str:
     which = f"old{kind} messages"
     if fault.times != ALL_MESSAGES:
         which = f"an old{kind} message" if fault.times == 1 else f"{fault.times} {which}"
     which += _format_skip_count(fault.skip)
-    ends = f"from {_format_targets(fault.src)} to {_format_targets(fault.dst)}"
     verb = "comes" if fault.times == 1 else "come"
     return style.timed(fault, f"{which} {ends} {verb} again just after the receiver sends")
 
 
 def _describe_message_fault(fault: OneMessage, style: _Style) -> str:
-    if fault.does == "replay":
-        return _describe_replay(fault, style)
     kind = f" {fault.type}" if fault.type else ""
+    ends = f"from {_format_targets(fault.src)} to {_format_targets(fault.dst)}"
+    if fault.does == "replay":
+        return _describe_replay(fault, style, kind, ends)
     many = fault.times != 1
     order = "first" if fault.in_flight else "next"
     first = f"the {order}{f' {fault.times}' if many else ''}{kind} message{'s' if many else ''}"
@@ -469,7 +468,6 @@ def _describe_message_fault(fault: OneMessage, style: _Style) -> str:
         "deliver": f"arrive{'' if many else 's'} at once",
         "duplicate": f"come{'' if many else 's'} twice, {style.duration(fault.by_us)} apart",
     }[fault.does]
-    ends = f"from {_format_targets(fault.src)} to {_format_targets(fault.dst)}"
     which = first + _format_skip_count(fault.skip)
     if fault.in_flight:
         return style.instant(fault, f"{which} in flight {ends} {does}")

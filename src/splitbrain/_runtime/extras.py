@@ -50,16 +50,19 @@ def _temporary_launcher() -> str:
     """
     prefix = Path(sys.prefix)
     if (prefix / _PIPX_MARKER).exists():
-        is_installed = prefix.parent.name == "venvs"
-        return "" if is_installed else "pipx run --spec"
+        return "" if _is_installed_by_pipx(prefix) else "pipx run --spec"
     is_in_uv_cache = prefix.parent.name.startswith("archive-v")
     return "uvx --from" if is_in_uv_cache and (prefix.parents[1] / "CACHEDIR.TAG").exists() else ""
+
+
+def _is_installed_by_pipx(prefix: Path) -> bool:
+    return (prefix / _PIPX_MARKER).exists() and prefix.parent.name == "venvs"
 
 
 def install_command(*requirements: str) -> str:
     """Return a command that installs packages into the running environment."""
     prefix = Path(sys.prefix)
-    if (prefix / _PIPX_MARKER).exists() and prefix.parent.name == "venvs":
+    if _is_installed_by_pipx(prefix):
         return shell.join(["pipx", "inject", prefix.name, *requirements])
     if find_spec("pip") is None:  # uv creates environments without it, also for its tools
         return shell.join(["uv", "pip", "install", "--python", sys.executable, *requirements])

@@ -157,9 +157,9 @@ def command(
         seeds = range(1, _TRACED_SEEDS + 1)
         if not (quiet or as_json):
             note(f"Running {_TRACED_SEEDS} seeds; for more, pass --num-seeds N or --time 10m")
-    if not (quiet or as_json) and (notice := fixed_faults_notice(scenario, campaign.scenario)):
-        note(notice)
     if not (quiet or as_json):
+        if notice := fixed_faults_notice(scenario, campaign.scenario):
+            note(notice)
         note_implied_size(campaign.scenario)
     pool, quiet = pool_of(on, workers), quiet or as_json
     try:

@@ -124,7 +124,7 @@ def leader_facts(
         roles: The changes of role, which tell why a leader stepped down.
         undone_step_downs: When each node stepped down in steps that a crash undid, in order.
         shows_step_downs: False if a leader may have stepped down unseen.
-        term_word: What the protocol calls a term.
+        term_word: The protocol's word for a term.
     """
     starts = {(tenure.node, tenure.from_us) for tenure in tenures}
     demotions: dict[tuple[str, int], RoleChange] = {}

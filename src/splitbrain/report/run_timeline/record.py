@@ -91,7 +91,7 @@ class Untraced(msgspec.Struct, omit_defaults=True):
         commit_points: When each commit that waited for an fsync became durable, as (step, µs).
         sharded_field: The field of a sharded store, if a check found that its replicas agree.
         standings: The changes of role, term and leader at the nodes where one is a property.
-        term_word: What a user's protocol calls its term, such as ``view``; empty if unknown.
+        term_word: The word for a term in a user's protocol, such as ``view``; empty if unknown.
     """
 
     startup_us: int = 0
@@ -205,7 +205,7 @@ class RunRecord:
 
     @property
     def term_word(self) -> str:
-        """What to call the number of a leader's tenure."""
+        """The protocol's word for a term, such as ``view``."""
         return self.untraced.term_word or "term"
 
     @cached_property

@@ -69,16 +69,16 @@ def summarise(campaign: Campaign, rows: Iterable[Row]) -> dict[str, Any]:
         **_coverage_conditions(totals),
         "coverage": _coverage(campaign.declared, totals),
     }
-    if summary["verdict"] == "ok" and (unchecked := [*unchecked_log_notes(campaign.scenario)]):
-        summary["notes"] = [*summary.get("notes", ()), *unchecked]
+    notes = [*unchecked_log_notes(campaign.scenario)] if summary["verdict"] == "ok" else []
     examples = (kind["first"] for kind in totals.failures.values())
     violations = (
         (one["check"], one["rule"])
         for one in examples
         if "rule" in one and not one.get("is_discarded")
     )
-    if timing := [*derived_bound_notes(campaign.scenario, violations)]:
-        summary["notes"] = [*summary.get("notes", ()), *timing]
+    notes += derived_bound_notes(campaign.scenario, violations)
+    if notes:
+        summary["notes"] = [*summary.get("notes", ()), *notes]
     for name, condition in summary.get("situations", {}).items():
         if not (condition["seeds"] or bad):
             text = f"the coverage condition {name!r} was never reached, so no check covers it"

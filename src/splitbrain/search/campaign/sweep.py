@@ -200,11 +200,13 @@ def sweep_of(
     _check(sweep)
     points: dict[str, Scenario] = {}
     descriptions = []
-    for n_loaded, job in enumerate(map(sweep.job, range(0, len(sweep), len(chosen)))):
+    needs_common_duration = scenario.completion is not None or "checks" in dict(vary)
+    jobs_of_first_seed = map(sweep.job, range(0, len(sweep), len(chosen)))
+    for n_loaded, job in enumerate(jobs_of_first_seed):
         if progress is not None:
             progress(sweep, n_loaded)
         point = _scenario(sweep, job)
-        if scenario.completion is not None or any(path == "checks" for path, _ in vary):
+        if needs_common_duration:
             points[format_settings(job.settings)] = point
         # A pilot runs the user's code, so it is left to the workers.
         drawn = (point.for_seed(seed) for seed in chosen) if point.nemesis != AUTO else [point]
@@ -258,8 +260,8 @@ def _with_common_duration(sweep: Sweep, points: Mapping[str, Scenario]) -> Sweep
     """Give all points of a short scenario the longest duration that any of them would get.
 
     Otherwise a total, such as the number of messages, would grow with the length of the run.
-    ``points`` has their scenarios, each with its own duration. They are not loaded again, so the
-    report says of an activity that depends on the duration that it is derived for each point.
+    ``points`` has their scenarios, each with its own duration. They are not loaded again. So if
+    an activity depends on the duration, the report says that it is derived for each point.
     """
     from splitbrain.scenarios.completion.sweeps import common_completion
 

@@ -168,7 +168,7 @@ def choose_shown(rows: Iterable[Row], wanted: Sequence[str] = ()) -> list[str]:
     keys = {str(key): key.measure for key in _informative_measures(rows)}
     main = [key for key, measure in keys.items() if measure.is_main]
     if _LEADERLESS in keys:
-        # What a change of leaders costs comes first. If no run shows that, then what it takes.
+        # The cost of a leader change comes first. If no run measures it, the election time does.
         first = [key for key in _LEADER_CHANGE_COSTS if key in keys]
         first = first or [key for key in keys if key == "election_time_s"]
         main = list(dict.fromkeys((*first, *main)))
