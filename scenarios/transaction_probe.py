@@ -14,6 +14,8 @@ keys the other lasting faults excuse.
 
 The latency alone may exceed the vote timeout, and a subclass may refuse some transactions by
 design. So there is a violation only if the same transaction commits in new clusters without faults.
+If it does not, and the run committed nothing like it either, the run is inconclusive: a subclass
+that never commits across nodes must not pass on its local transactions.
 """
 
 from __future__ import annotations
@@ -43,10 +45,11 @@ from splitbrain.scenarios.recovery_probe import (
     without_checks,
 )
 from splitbrain.scenarios.runs.fault_entries import name_fault
-from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.scenarios.runs.result import SERVICE_RESUMES, RunResult
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.cluster import Cluster, OperationRecord
 from splitbrain.sim.cluster.node import RunError
+from splitbrain.sim.node_lists import format_nodes
 from splitbrain.sim.units import format_duration
 
 if TYPE_CHECKING:
@@ -122,8 +125,8 @@ class TransactionProbe:
             self._record_pass(extension)
             return first
         if extension.failures and not self._commits_in_new_clusters(extension.failures[-1]):
-            why = "a transaction on the same keys may abort even in a new cluster without faults"
-            return _unchecked(first, why)
+            self._record_failed_control(extension.failures[-1])
+            return first
 
         result, extension = self._simulate(bare=None)  # with the caller's trace and hook
         result.scenario = first.scenario
@@ -236,6 +239,21 @@ class TransactionProbe:
         evidence.count(recovers.RECOVERS, 1)
         is_implicit = recovers.listed_bound_us(first.scenario) is None
         recovers.set_result(first, None if is_implicit else evidence.verdict(first.probe_summary))
+
+    def _record_failed_control(self, failed: OperationRecord) -> None:
+        first, owed = self.first, OwedTransactions(self.first)
+        attempts = owed.similar_calls(failed)
+        if any(map(has_succeeded, attempts)):
+            why = "a transaction on the same keys may abort even in a new cluster without faults"
+            _unchecked(first, why)
+            return
+        why = (
+            f"no transaction that needs {format_nodes(owed.nodes_of(failed))} has committed: "
+            f"{recovers.describe_calls(first, attempts)}. One aborts even in a new cluster without "
+            "faults, so look for a bug in the voting, or a `vote_timeout` below the round trip. If "
+            "the refusal is correct, put `recovers: {tolerates: none}` in `checks`"
+        )
+        recovers.set_result(first, Evidence().lacks(SERVICE_RESUMES, why))
 
     def _describe_longer_run(self) -> str:
         """Name the extension by what it has left out, since it may not commit with that."""

@@ -17,7 +17,7 @@ from splitbrain.protocols.values import Map, NodeId
 from splitbrain.scenarios.checks.connectivity import Damage, lasting_records
 from splitbrain.scenarios.runs.fault_entries import name_fault
 from splitbrain.scenarios.runs.result import RunResult
-from splitbrain.sim.cluster import Cluster
+from splitbrain.sim.cluster import Cluster, OperationRecord
 from splitbrain.sim.faults.faults import Restart
 from splitbrain.sim.node_lists import format_nodes
 
@@ -137,6 +137,25 @@ class OwedTransactions:
                     self._blocked.add(shard)
                     yield from prepared.read
                     yield from (key for key, _ in prepared.writes)
+
+    def nodes_of(self, record: OperationRecord) -> set[NodeId]:
+        """Return the coordinator and the participants of a transaction."""
+        call: Any = record.call
+        keys = (*call.read, *call.write, *call.add)
+        return {record.node, *(self._shard_of(key, record.node) for key in keys)}
+
+    def similar_calls(self, record: OperationRecord) -> list[OperationRecord]:
+        """Return the run's transactions that needed all the nodes of ``record``.
+
+        A read-only transaction skips the second phase, so those count only if none writes.
+        """
+        nodes = self.nodes_of(record)
+        reading: list[OperationRecord] = []
+        writing: list[OperationRecord] = []
+        for other in self._cluster.history:
+            if isinstance(other.call, Transact) and nodes <= self.nodes_of(other):
+                (writing if other.call.write or other.call.add else reading).append(other)
+        return writing or reading
 
     def describe_excused(self) -> str:
         """Say which transactions need not commit, or return "" if all must."""

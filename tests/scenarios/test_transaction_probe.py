@@ -68,6 +68,22 @@ class HasReadOnlyKeys(TwoPhaseCommit):
             super().vote_yes(ctx, record, found)
 
 
+@sb.process
+class KeepsItsVote(TwoPhaseCommit):
+    def send_vote(self, ctx, coordinator, participants, vote):
+        if coordinator == self.me:
+            super().send_vote(ctx, coordinator, participants, vote)
+
+
+@sb.process
+class RefusesRemoteWritesAtN3(TwoPhaseCommit):
+    def vote_yes(self, ctx, record, found):
+        if self.me == "n3" != record.coordinator and record.writes:
+            self.vote_no(ctx, record.coordinator, record)
+        else:
+            super().vote_yes(ctx, record, found)
+
+
 def transaction(at, **arguments):
     return {"at": at, "node": "n1", "invoke": "Transact", "with": arguments}
 
@@ -194,6 +210,22 @@ def test_correct_protocol_is_not_said_to_be_untested_if_its_last_call_aborts():
 def test_run_that_cannot_be_judged_says_why(scenario, reason):
     run = sb.run(scenario)
     assert run.passed and reason in " ".join(run.recovery_notes)
+
+
+@pytest.mark.parametrize("protocol", [KeepsItsVote, RefusesRemoteWritesAtN3])
+def test_local_and_read_only_commits_do_not_pass_a_protocol_that_commits_nothing_else(protocol):
+    local = transaction("2s", add={"n1/e": 1})
+    run = sb.run(scenario_of(protocol, workload=[*WORKLOAD, local]))
+    assert run.verdict.verdict == "unknown"
+    assert "no transaction that needs n1–n3 has committed" in dict(run.checks)["recovers"].why
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("protocol", [KeepsItsVote, RefusesRemoteWritesAtN3])
+def test_assumed_local_transactions_do_not_make_a_seed_hold(protocol):
+    scenario = sb.load({"protocol": protocol, "nodes": 3, "nemesis": "auto", "checks": "auto"})
+    verdicts = [sb.run(scenario, seed, trace=False).verdict.verdict for seed in (1, 2, 3)]
+    assert verdicts == ["unknown"] * 3
 
 
 def test_exception_in_a_late_transaction_is_a_violation():
