@@ -83,6 +83,8 @@ def _choose(
     start_us = max(conditions.faults_end_us, first_call_us)
     for guarantee in guarantees:
         if not guarantee.is_in_auto:
+            if guarantee.why_not_in_auto:
+                left_out.append(replace(guarantee, unless=guarantee.why_not_in_auto))
             continue
         why = guarantee.unless
         due_us = start_us + guarantee.bound_us

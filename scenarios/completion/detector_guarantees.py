@@ -83,11 +83,13 @@ def detector_guarantees(
         )
         # The checks above look only at the nodes that stay down.
         timely_us = bound_us + arrivals.stale_us
+        is_outage_hidden = bound_us < longest_outage_us <= timely_us and not unknown
         yield guarantee(
             "timely-detection",
             timely_us,
             first_reason(unsettled, too_short, orphaned),
             is_in_auto=longest_outage_us > timely_us and not unknown,
+            why_not_in_auto=_why_hidden(arrivals) if is_outage_hidden else "",
             options=_tolerated_mistakes(scenario, arrivals, heard_us),
         )
         yield guarantee(
@@ -96,6 +98,14 @@ def detector_guarantees(
             inaccurate,
             is_in_auto=bool(orphaned) and not inaccurate,
         )
+
+
+def _why_hidden(arrivals: Arrivals) -> str:
+    """Say why an outage that exceeds the timeout need not be detected."""
+    return (
+        f"the other faults may hold a heartbeat back for {format_duration(arrivals.stale_us)}, "
+        "which can hide a crash that ends; try the crash without them"
+    )
 
 
 def _why_too_short(fresh: Estimator, arrivals: Arrivals) -> str:

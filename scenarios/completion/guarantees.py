@@ -32,6 +32,7 @@ class Guarantee:
         unless: Why this scenario cannot demand it, or "".
         detector: The failure detector that it is about, if there are several.
         is_in_auto: Whether ``checks: auto`` includes it. The others apply only if they are listed.
+        why_not_in_auto: The reason for leaving it out, if a user would expect it to be included.
         options: Further options that ``auto`` gives the check, as a scenario would write them.
         subject: Its name in the report if it is left out, where the check's id would mislead.
         sets_duration: Whether the default duration makes room for its bound.
@@ -42,6 +43,7 @@ class Guarantee:
     unless: str = ""
     detector: str = ""
     is_in_auto: bool = True
+    why_not_in_auto: str = ""
     options: Mapping[str, Any] = field(default_factory=dict)
     subject: str = ""
     sets_duration: bool = True

@@ -140,3 +140,12 @@ def test_clock_offset_is_named_if_it_alone_rules_out_accuracy(offset):
 
 def test_clock_offset_is_not_blamed_for_a_timeout_that_is_too_short_without_it():
     assert "the timeout can be too short" in left_out_for_nfd_s("7s", delta="0s")
+
+
+def test_report_says_if_another_fault_can_hide_a_long_outage():
+    pause = {"at": "40s", "for": "30s", "pause": "n4"}
+    scenario = load(faults=[LONG_OUTAGE, pause])
+    assert check_ids(scenario) == ["eventually-perfect"]
+    assert "timely-detection, because the other faults" in " ".join(assumption_lines(scenario))
+    short = load(faults=[{**CRASH, "for": "1s"}, pause])
+    assert "timely-detection" not in " ".join(assumption_lines(short))
