@@ -12,6 +12,7 @@ from typing import Any, NamedTuple
 import splitbrain as sb
 from benchmarks import Measurement
 from benchmarks.changes.liveness import read_cases
+from splitbrain.search.campaign.tally import tolerated_vacuous_runs
 
 _SEEDS = 50
 
@@ -43,14 +44,15 @@ def _groups() -> list[_Group]:
 
 
 def _verdict_of(scenario: Mapping[str, Any], seeds: int) -> str:
-    """Return ``violated`` if any seed is, and otherwise ``ok`` if any seed holds."""
+    """Return ``violated`` if any seed is, and ``unknown`` if many are inconclusive."""
     loaded = sb.load(dict(scenario))
-    verdicts = set()
+    inconclusive = 0
     for seed in range(1, seeds + 1):
-        verdicts.add(sb.run(loaded, seed=seed, trace=False).verdict.verdict)
-        if "violated" in verdicts:
-            return "violated"
-    return "ok" if "ok" in verdicts else "unknown"
+        verdict = sb.run(loaded, seed=seed, trace=False).verdict.verdict
+        if verdict == "violated":
+            return verdict
+        inconclusive += verdict == "unknown"
+    return "ok" if inconclusive <= tolerated_vacuous_runs(seeds) else "unknown"
 
 
 def run(smoke: bool) -> list[Measurement]:
@@ -67,8 +69,8 @@ def run(smoke: bool) -> list[Measurement]:
                 f"{group.title}: violated",
                 violated,
                 f"of {len(verdicts)}",
-                target="" if group.is_broken else "0",
-                ok=None if group.is_broken else violated == 0,
+                target="" if group.is_broken else "0, and all hold",
+                ok=None if group.is_broken else not others,
                 note=", ".join(others),
             )
         )
