@@ -74,9 +74,11 @@ def _unlearned_publications(run: RunResult, learned: Collection[str]) -> list[Op
     ]
     # A user's `Learned` may identify a rumor in another way than `Publish`, such as by a number.
     published = set(map(_rumor_of, publications))
-    uses_same_names = bool(learned) and published.issuperset(learned)
+    if not published.issuperset(learned):
+        return []
+    # Without any `Learned`, only a subclass of ours is known to emit that observation at all.
     is_known = all(issubclass(cls, RumorMongering) for cls in run.scenario.kinds.classes)
-    if not (uses_same_names or is_known):
+    if not (learned or is_known):
         return []
     sources = set(correct_nodes(run))
     return [

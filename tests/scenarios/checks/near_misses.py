@@ -32,6 +32,15 @@ class RefusesNews(RumorMongering):
             super().publish(ctx, id, op)
 
 
+@sb.process(clock=True)
+class TagsRumors(RumorMongering):
+    """Correct: identifies a rumor by its source and its text."""
+
+    @sb.on_operation(Publish)
+    def publish(self, ctx, id, op):
+        super().publish(ctx, id, Publish(f"{self.me}:{op.rumor}"))
+
+
 @sb.timer
 class Dequeue:
     rumor: str

@@ -85,7 +85,7 @@ def test_source_that_is_paused_until_it_crashes_is_excused():
     assert publish_news("QueuesRumors", faults).verdict == "ok"
 
 
-@pytest.mark.parametrize("protocol", ["RefusesNews", "NumbersRumors", "QueuesRumors"])
+@pytest.mark.parametrize("protocol", ["RefusesNews", "NumbersRumors", "TagsRumors", "QueuesRumors"])
 def test_rumor_that_is_refused_renamed_or_queued_is_no_violation(protocol):
     assert publish_news(protocol).verdict == "ok"
 
