@@ -59,6 +59,8 @@ def _check_acknowledged_entries_survive(s: Step) -> str | None:
 )
 def _check_match_is_replicated(s: Step) -> str | None:
     if s.now.is_leader:
+        if s.became_leader():
+            s.known.commit_at_election[s.node.id] = s.now.commit_index
         _record_own_acknowledgement(s)
         return _check_new_match_indexes(s)
     if s.before is not None and s.last_unchanged_index < s.before.log.last_index:
@@ -93,7 +95,7 @@ def _check_new_match_indexes(s: Step) -> str | None:
         follower = State(*known.latest[peer])
         if follower.may_hold(index, now.term_at(index)):
             known.record_acknowledged(peer, index)
-        elif problem is None and not _may_have_acknowledged(s, peer, now, index):
+        elif problem is None and not _is_excused(s, peer, s.node.id, now, index):
             s.index, s.other = index, (peer, -1)
             problem = (
                 f"has match_index {index} for {peer}, but their logs differ at that index: {peer} "
@@ -106,7 +108,7 @@ def _check_removed_entries(s: Step) -> str | None:
     me = s.node.id
     for name, leader in s.known.latest_states.items():
         index = leader.match.get(me, 0) if leader.is_leader and leader.match else 0
-        if index > s.last_unchanged_index and not _may_have_acknowledged(s, me, leader, index):
+        if index > s.last_unchanged_index and not _is_excused(s, me, name, leader, index):
             s.index, s.other = index, (name, -1)
             return (
                 f"removed an entry that it had acknowledged: {name} leads term {leader.term}, and "
@@ -115,11 +117,12 @@ def _check_removed_entries(s: Step) -> str | None:
     return None
 
 
-def _may_have_acknowledged(s: Step, peer: str, leader: State, index: int) -> bool:
-    """Return whether a correct server can have acknowledged the leader's entry at ``index``.
-
-    Such a server holds the entry, unless its disk lost it or a later leader overwrote it.
-    """
+def _is_excused(s: Step, peer: str, leader_id: str, leader: State, index: int) -> bool:
+    """Return whether a correct leader can have ``index`` as the match index of a correct peer."""
+    # A new leader may start at its commit index instead of 0, since that commits nothing.
+    if index == s.known.commit_at_election.get(leader_id):
+        return True
+    # The peer holds what it acknowledged, unless its disk lost it or a later leader overwrote it.
     states = s.known.latest_and_lost_states(peer)
     term = leader.term_at(index)
     return any(state.term > leader.term or state.may_hold(index, term) for state in states)

@@ -116,6 +116,7 @@ class ClusterRecord:
         machines: The state machine and sessions after each sampled index.
         latest: Each node's state after its last step.
         acknowledged: How much of each node's log a leader has counted it as holding.
+        commit_at_election: Each server's commit index when it last became the leader.
         lossy: For each node whose disk has lost its log or term, the states before the losses.
         tally: The number of checked steps of each kind; see `premises`.
     """
@@ -145,6 +146,7 @@ class ClusterRecord:
         self.compared: dict[str, int] = {}  # node → how far its committed entries were compared
         self.sampled: dict[str, Any] = {}  # node → its sessions at the last sampled index
         self.acknowledged: dict[str, int] = {}
+        self.commit_at_election: dict[str, int] = {}
         self.lossy: dict[str, list[State]] = {}
         self._restarts_seen: dict[str, int] = {}
         self.tally: defaultdict[int, int] = defaultdict(int)

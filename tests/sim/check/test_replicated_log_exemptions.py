@@ -245,6 +245,26 @@ def test_a_wiped_follower_does_not_excuse_a_match_index_beyond_what_it_had():
     assert run(CountsWhatItSent, *faults).rule == MATCH
 
 
+@pytest.mark.parametrize(
+    ("start", "expected"), [("self.commit_index", "ok"), ("len(self.log) - 1", MATCH)]
+)
+def test_a_new_leader_may_start_match_index_at_its_commit_index(textbook, start, expected):
+    server = textbook(("{p: 0 for p in self.peers}", f"{{p: {start} for p in self.peers}}"))
+    scenario = {
+        "protocol": server,
+        "nodes": 3,
+        "traffic": {"clients": 1, "think": "1ms", "client": {"timeout": "100ms"}},
+        "faults": [
+            {"at": "500ms", "for": "1s", "crash": {"role": "follower", "random": 1}},
+            {"at": "1500ms", "crash": "leader"},
+        ],
+        "checks": ["replicated-log"],
+        "duration": "3s",
+    }
+    verdict = run_scenario(from_value(scenario), 1, trace=False).verdict
+    assert (verdict.rule if verdict == "violated" else verdict.verdict) == expected
+
+
 def test_a_follower_must_not_remove_an_entry_that_it_acknowledged():
     verdict = run(ErasesAfterAcknowledging)
     assert verdict.rule == MATCH and "n3 removed an entry" in verdict.why
