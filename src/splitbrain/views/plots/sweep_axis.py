@@ -24,6 +24,7 @@ if TYPE_CHECKING:
 
 _MAX_LABELS = 8  # this many tick labels fit side by side under a panel
 _MAX_UNEVENNESS = 1.12  # the largest ratio of a geometric series, divided by its smallest
+_MIN_LOGARITHMIC_RANGE = 4  # over a smaller factor, a logarithmic axis only bends a straight line
 
 
 class XAxis(NamedTuple):
@@ -86,6 +87,8 @@ def x_positions(values: Sequence[Any]) -> tuple[list[float], str]:
 
 def _is_geometric(numbers: Sequence[float]) -> bool:
     """Return whether three or more positive numbers grow by about one factor, as 10, 30, 100 do."""
+    if max(numbers) < _MIN_LOGARITHMIC_RANGE * min(numbers):
+        return False
     steps = [*pairwise(sorted(set(numbers)))]
     ratios, gaps = [b / a for a, b in steps], [b - a for a, b in steps]
     unevenness = max(ratios) / min(ratios)
