@@ -13,6 +13,7 @@ import pytest
 
 import splitbrain as sb
 from tests.compat.support import (
+    VERSIONS,
     RELEASES,
     VERSIONS,
     cli,
@@ -155,13 +156,14 @@ def test_decided_reuses_its_folder_and_finds_the_same_event() -> None:
 
 @pytest.mark.slow
 @since("3308a4ea")
-def test_campaign_with_automatic_faults_keeps_its_rows_and_time_scale() -> None:
+def test_campaign_with_automatic_faults_keeps_its_rows_and_time_scale(release: str) -> None:
     folder = Path("campaigns/auto")
     rows, summary = read_jsonl(folder / "seeds.jsonl"), read_json(folder / "summary.json")
     fixed = cli_json(f"fixed {folder} --workers 1")
     assert (fixed["verdict"], fixed["before"]) == ("fails", {"failures": 3, "seeds": 8})
     shutil.rmtree(folder / "minimal")
-    resumed = resume("campaign auto.yaml --seeds 1..8", folder)
+    # The summary lists the variations that `auto` draws, which depend on the release.
+    resumed = resume(f"campaign auto.yaml --seeds 1..8 --set release={VERSIONS[release]}", folder)
     assert read_jsonl(folder / "seeds.jsonl") == rows
     for key in ("seeds", "verdicts", "failing"):
         assert resumed[key] == summary[key]
