@@ -13,7 +13,6 @@ import pytest
 
 import splitbrain as sb
 from tests.compat.support import (
-    VERSIONS,
     RELEASES,
     VERSIONS,
     cli,
