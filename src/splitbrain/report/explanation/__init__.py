@@ -55,7 +55,9 @@ _MAX_RERUN_MESSAGES = 1_000_000  # a longer run was probably left unrecorded to 
 _MAX_SHORTENED = 3
 _NOT_REPEATED = "The failure does not repeat when its seed runs again, so no steps are known"
 _NO_TRACE = "The steps are not known, because there is no trace of this failure"
-_NEEDS_CLOCKS = "With exact clocks, the same run does not have this failure"
+_NEEDS_CLOCKS = (
+    "With exact clocks, the same run does not have this failure, perhaps only because timers shift"
+)
 
 
 def explain(

@@ -60,7 +60,8 @@ def _describe_interleaving(run: RunResult, rerun: Callable[..., RunResult | None
         return ""
     return (
         "Defaults have changed since 0.6: generated pauses and slowdowns have `interleave: true`. "
-        'The run passes without it; to leave it out, add `release: "0.6"` to the scenario'
+        "The run passes without it, but a real node can resume in that order too, so this is "
+        'probably a bug. To repeat an old run, add `release: "0.6"` to the scenario'
     )
 
 
