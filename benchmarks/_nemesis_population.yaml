@@ -36,7 +36,8 @@ fault_free:
    remembers-the-last-number, knows-messages-by-text, takes-what-comes, delivers-its-own-at-once,
    takes-sent-for-done, last-to-arrive, writes-to-one, forgets-deletions, does-not-ask-for-order,
    counts-together, keeps-what-is-missing, counts-own-events-only, knows-senders-only, ignores-ties,
-   polls-balances, ignores-what-is-on-its-way, marks-later, reduces-in-arrival-order]
+   polls-balances, ignores-what-is-on-its-way, marks-later, reduces-in-arrival-order,
+   snapshot-keeps-old-configuration]
 
 # Bugs that the generator was tuned on. A sample leaves them out.
 tuning:
