@@ -200,6 +200,9 @@ def test_documented_demonstration_works(cluster, start):
     try:
         for line, shown in steps("cluster", "A five-minute demonstration"):
             words = line.removeprefix("splitbrain cluster ").partition("#")[0].strip()
+            if words.startswith("sleep "):
+                time.sleep(float(words.removeprefix("sleep ")))
+                continue
             patient = " --timeout 60" if re.fullmatch(r"put .*|get \w+", words) else ""
             done = cluster(words + patient)
             while words == "status" and (done.exit_code or not is_shown(shown, done.stdout)):
