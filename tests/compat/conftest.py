@@ -52,6 +52,7 @@ def workdir(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
         monkeypatch.delenv(name)
     user_modules = (
         "byzantine",
+        "changed",
         "election",
         "highest",
         "presumptuous",
