@@ -286,6 +286,14 @@ class Release(NamedTuple):
         """Whether ``nemesis: auto`` delivers old messages, and ``fuzz-2pc`` tests AC4."""
         return self >= (1, 0)
 
+    @property
+    def widens_search(self) -> bool:
+        """Whether ``fuzz-*`` has its aimed cases and deals its draws.
+
+        It then also follows a subclass's defaults.
+        """
+        return self >= (1, 1)
+
 
 def _release_of(version: object) -> Release | None:
     found = _VERSION.fullmatch(str(version))

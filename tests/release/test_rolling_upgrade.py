@@ -40,6 +40,7 @@ OLD_VERSIONS = {
     "53a1f651": "0.7.0",
     "4e94e5e5": "0.8.0",
     "c9542188": "0.9.0",
+    "321c06e9": "1.0.0",
 }
 """The commit of each old release, and the version that its nodes report; 0.2 reports none."""
 WRITES = 20
