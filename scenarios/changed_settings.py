@@ -92,7 +92,8 @@ def _differences(
 
 def _differ_only_in_ignored_items(old: Any, new: Any, ignored: list[str], prefix: str) -> bool:
     """Return whether two lists differ only in items such as ``checks.0``."""
-    if not (isinstance(old, list) and isinstance(new, list) and len(old) == len(new)):
+    old = old or []  # an aimed case may append to a list that the original lacks
+    if not (isinstance(old, list) and isinstance(new, list) and new and len(old) <= len(new)):
         return False
     old_items, new_items = ({str(i): item for i, item in enumerate(one)} for one in (old, new))
     return not any(_differences(old_items, new_items, ignored, prefix))

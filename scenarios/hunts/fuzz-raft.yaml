@@ -159,6 +159,7 @@ draw:
   faults.2.at: 500ms..2500ms
   faults.2.by: [1ms, 90ms, 2h]
   faults.3.at: 500ms..2500ms
+  bundled_off: {membership: {workload.4.times: 1}}  # for `--set draw.membership=off`
 nemesis: auto
 time_scale: 150ms
 checks:

@@ -21,6 +21,17 @@ from splitbrain.sim.validation import FieldError, Path, parse_each, parse_each_v
 Settings = Mapping[str, Any]
 """Values by dotted path, as for ``--set``."""
 
+# The bundled ``fuzz-*`` scenarios use these names. They are not offered to users.
+AIMED_ENTRIES = ("bundled_lasting_faults", "bundled_aimed_cases")
+"""The entries whose alternatives are `aimed_cases`, in the order in which they are applied."""
+NEEDS = "needs"
+APPENDS = {"faults+": "faults", "workload+": "workload", "checks+": "checks"}
+"""The keys by which an aimed case appends to a list, and the keys of those lists."""
+DEALING = "bundled_dealing"
+"""``{except: [NAME, ...]}``: all other entries are `dealt`."""
+WHEN_OFF = "bundled_off"
+"""``{NAME: settings}``: what ``draw.NAME=off`` sets besides the entry's first alternative."""
+
 _MIN_STEPS = 10
 _PER_PERCENT = 10**6  # a percentage is stored as an integer, in millionths of a percent
 _FORMS = "a list of choices such as [3, 5], a range such as 10ms..50ms, or {one_of: [...]}"
@@ -113,7 +124,37 @@ def parse_draw(value: object) -> dict[str, Dimension]:
     if not isinstance(value, Mapping):
         raise FieldError(value, "a mapping such as {nodes: [3, 5], link.loss: 0%..5%}")
     names = [(name, name) for name in value if value[name] is not None]
-    return parse_each_value(names, lambda name: _parse_dimension(name, value[name]))
+    parsed = parse_each_value(names, lambda name: _parse_entry(name, value[name]))
+    return {name: dimension for name, dimension in parsed.items() if dimension is not None}
+
+
+def _parse_entry(name: str, value: object) -> Dimension | None:
+    """Parse one entry of ``draw``. Return None for one that only says how to treat the others."""
+    if name == DEALING:
+        match value:
+            case {"except": [*_]}:
+                return None
+        raise FieldError(value, "{except: [...]}, with the names of the entries not to deal")
+    if name == WHEN_OFF:
+        if isinstance(value, Mapping) and all(isinstance(one, Mapping) for one in value.values()):
+            return None
+        raise FieldError(value, "a mapping from the name of an entry to settings")
+    dimension = _parse_dimension(name, value)
+    if name in AIMED_ENTRIES and not _has_aimed_cases(dimension):
+        allowed = f"{{one_of: [...]}}, in which {NEEDS} is a mapping, and appended items are a list"
+        raise FieldError(value, allowed)
+    return dimension
+
+
+def _has_aimed_cases(dimension: Dimension) -> bool:
+    if not (isinstance(dimension, Choices) and dimension.grouped):
+        return False
+    types = {NEEDS: Mapping, **dict.fromkeys(APPENDS, list)}
+    return all(
+        isinstance(value, types.get(key, object))
+        for alternative in dimension.alternatives
+        for key, value in alternative.items()
+    )
 
 
 def _parse_dimension(name: str, value: object) -> Dimension:

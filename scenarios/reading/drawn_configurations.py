@@ -15,26 +15,39 @@ which stops the command with exit code 2.
 An override pins a drawn setting, and each seed still draws the same values for the others. If the
 setting is part of a ``one_of``, seeds choose among the alternatives that agree with the override.
 If none agrees, they choose among all, and the override replaces that one setting.
+
+The bundled ``fuzz-*`` scenarios also have `aimed_cases`, and their values are `dealt`.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from contextvars import ContextVar
 from dataclasses import dataclass, fields, replace
 from functools import cached_property
+from itertools import combinations
 from math import prod
-from operator import getitem
 from pathlib import Path
 from typing import Any
 
 from splitbrain.scenarios.model import Scenario
-from splitbrain.scenarios.reading.draw_syntax import Choices, Dimension, Range, Settings, parse_draw
+from splitbrain.scenarios.reading.aimed_cases import EMPTY, AimedCase, overlapping
+from splitbrain.scenarios.reading.dealing import dealt
+from splitbrain.scenarios.reading.draw_syntax import (
+    AIMED_ENTRIES,
+    DEALING,
+    Choices,
+    Dimension,
+    Range,
+    Settings,
+    parse_draw,
+)
 from splitbrain.scenarios.reading.errors import Problem, ScenarioError
 from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain.scenarios.reading.scenario import read_scenario
 from splitbrain.scenarios.reading.setting_paths import (
+    Raw,
     overlap,
     resolve_path,
     values_at,
@@ -95,7 +108,8 @@ def read_with_draw(raw: Mapping[str, Any], source: Path | None) -> Scenario:
         return base
     configuration_count = prod(map(len, dimensions.values()))
     use_cache = configuration_count <= _MAX_KNOWN and _REUSES.get()
-    space = _ConfigurationSpace(base, dimensions, known={} if use_cache else None)
+    aimed = {name: dimensions.pop(name) for name in AIMED_ENTRIES if name in dimensions}
+    space = _ConfigurationSpace(base, dimensions, aimed, known={} if use_cache else None)
     errors = list(space.path_errors())
     if not errors and _TRIES_VALUES.get():
         errors = list(space.value_errors())
@@ -125,7 +139,8 @@ def keep_replaced(loaded: Scenario, scenario: Scenario, concrete: Scenario) -> S
 class _ConfigurationSpace:
     base: Scenario
     dimensions: Mapping[str, Dimension]
-    # A cache of concrete scenarios, by the index of each dimension's value. None disables it.
+    aimed: Mapping[str, Dimension]  # the entries with aimed cases, which come after `dimensions`
+    # A cache of concrete scenarios, by the index of each entry's value. None disables it.
     known: dict[tuple[int, ...], Scenario] | None
 
     def draw(self, scenario: Scenario, seed: int) -> Scenario:
@@ -133,20 +148,15 @@ class _ConfigurationSpace:
 
         Raise ScenarioError if the chosen combination is invalid.
         """
-        # Each entry has its own stream, so that pinning one does not shift the others. Both names
-        # of a parameter select the same stream.
-        streams = Streams(seed)
-        raw = self.base.raw
-        choices = tuple(
-            int(streams[f"draw/{self._stream_name(name)}"].random() * len(dimension))
-            for name, dimension in self.dimensions.items()
-        )
+        entries = {**self.dimensions, **self.aimed}
+        indexes = {name: self._choose(name, len(entry), seed) for name, entry in entries.items()}
+        choices = tuple(indexes.values())
         if self.known is not None and choices in self.known:
             return keep_replaced(self.base, scenario, self.known[choices])
-        settings = _merge(map(getitem, self.dimensions.values(), choices))
+        settings = _merge(entry[indexes[name]] for name, entry in self.dimensions.items())
+        cases = {name: AimedCase.parse(entry[indexes[name]]) for name, entry in self.aimed.items()}
         try:
-            changed = with_values({**raw, "draw": None}, {**settings, "drawn": self._record})
-            concrete = read_with_draw(changed, self.base.source)
+            concrete = self._read(with_values({**self.base.raw, "draw": None}, settings), cases)
         except FieldError as error:
             hint = f"seed {seed} drew {format_settings(settings)}; {_CORRELATE}"
             file = str(scenario.source or scenario.name)
@@ -158,9 +168,48 @@ class _ConfigurationSpace:
             self.known[choices] = concrete
         return keep_replaced(self.base, scenario, concrete)
 
+    def _choose(self, name: str, count: int, seed: int) -> int:
+        """Return which of an entry's ``count`` values ``seed`` gets."""
+        # Each entry has its own stream, so that pinning one does not shift the others. Both names
+        # of a parameter select the same stream.
+        stream = f"draw/{self._stream_name(name)}"
+        dealing = self.base.raw["draw"].get(DEALING)
+        if dealing and self.base.release.widens_search and name not in dealing["except"]:
+            return dealt(stream, count, seed)
+        return int(Streams(seed)[stream].random() * count)
+
+    def _read(self, raw: Raw, cases: Mapping[str, AimedCase]) -> Scenario:
+        """Build a seed's scenario from its drawn data, with as many of its ``cases`` as fit."""
+        names = [name for name, case in cases.items() if case != EMPTY]
+        for count in range(len(names), 0, -1):
+            for chosen in combinations(names, count):
+                with suppress(FieldError):
+                    if concrete := self._read_aimed(raw, {name: cases[name] for name in chosen}):
+                        return concrete
+        return read_with_draw(with_values(raw, {"drawn": self._record}), self.base.source)
+
+    def _read_aimed(self, raw: Raw, cases: Mapping[str, AimedCase]) -> Scenario | None:
+        """Build a scenario with all of ``cases``. Return None if that would be unfair."""
+        paths = {}
+        for name, case in cases.items():
+            raw, paths[name] = case.apply(raw)
+        if not all(case.is_met_by(raw) for case in cases.values()):
+            return None
+        # The shrinker may change what the record lists with several values, so it lists what the
+        # cases need with only one.
+        needs = [resolve_path(raw, path) for case in cases.values() for path in case.needs]
+        record = {}
+        for name, dimension in self.dimensions.items():
+            is_needed = any(overlapping(raw, dimension.paths, need) for need in needs)
+            fixed = {"one_of": [values_at(raw, dimension.paths)]} if is_needed else None
+            record[name] = fixed or self._record[name]
+        record |= {name: {"one_of": [values_at(raw, paths[name])]} for name in cases}
+        concrete = read_with_draw(with_values(raw, {"drawn": record}), self.base.source)
+        return concrete if all(case.fits_assumptions(concrete) for case in cases.values()) else None
+
     def _stream_name(self, name: str) -> str:
         """Return an entry's stream. The label of a ``one_of`` is no setting, even if one has it."""
-        dimension = self.dimensions[name]
+        dimension = self.dimensions.get(name) or self.aimed[name]
         is_label = isinstance(dimension, Choices) and dimension.grouped and "." not in name
         return name if is_label else without_alias(self.base.raw, name)
 
@@ -223,7 +272,7 @@ class _ConfigurationSpace:
         other randomized setting keeps its first possible value.
         """
         first = {name: dimension[0] for name, dimension in self.dimensions.items()}
-        if errors := self._errors(first):
+        if first and (errors := self._errors(first)):
             # Attribute each error to the first entry without which it disappears.
             for error in errors:
                 causes = (n for n in first if str(error) not in self._messages({**first, n: {}}))

@@ -3,13 +3,23 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from copy import deepcopy
 from typing import Any
 
 from splitbrain.scenarios.process.parameter_types import given_twice
-from splitbrain.scenarios.reading.draw_syntax import Choices, Dimension, Range, parse_draw
+from splitbrain.scenarios.reading.aimed_cases import AimedCase, overlapping
+from splitbrain.scenarios.reading.draw_syntax import (
+    AIMED_ENTRIES,
+    DEALING,
+    WHEN_OFF,
+    Choices,
+    Dimension,
+    Range,
+    Settings,
+    parse_draw,
+)
 from splitbrain.scenarios.reading.errors import Problem, ScenarioError
 from splitbrain.scenarios.reading.graphs import names_graph, without_node_ids
 from splitbrain.scenarios.reading.setting_paths import (
@@ -22,7 +32,10 @@ from splitbrain.scenarios.reading.setting_paths import (
 )
 from splitbrain.scenarios.reading.yaml import read_yaml
 from splitbrain.scenarios.reading.yaml_events import UnreadableError
-from splitbrain.sim.validation import FieldError
+from splitbrain.scenarios.releases import CURRENT, parse_release
+from splitbrain.sim.validation import FieldError, unknown_name_error
+
+_OFF = "off"
 
 
 def parse_assignment(text: str) -> tuple[str, Any]:
@@ -64,6 +77,7 @@ def with_overrides(raw: Mapping[str, Any], changes: Mapping[str, Any]) -> Raw:
     """Return a copy of a scenario's plain data with each dotted path set to its new value.
 
     An overridden setting is no longer chosen at random: it is removed from the ``draw`` section.
+    ``draw.NAME=off`` overrides all settings of that entry with those of its first alternative.
     The values are validated later, by :func:`splitbrain.scenarios.loader.from_value`.
 
     Raises:
@@ -72,15 +86,22 @@ def with_overrides(raw: Mapping[str, Any], changes: Mapping[str, Any]) -> Raw:
     changed: Raw = deepcopy(dict(raw))
     if names_graph(changes.get("topology")) and not isinstance(changed.get("nodes"), int):
         changed = without_node_ids(changed)
+    changed = _without_later_entries(changed, changes.get("release", changed.get("release")))
     errors: list[FieldError] = []
     spelled: dict[str, str] = {}  # canonical path -> how the user first wrote it
-    draw_first = sorted(changes.items(), key=lambda change: change[0] != "draw")
-    for path, value in draw_first:
+    # `off` comes before the other overrides, so that it never undoes one of them.
+    ordered = sorted(changes.items(), key=lambda one: (one[0] != "draw", not _is_off(*one)))
+    for path, value in ordered:
         try:
             first = spelled.setdefault(without_alias(changed, path), path)
             if first != path:
                 raise given_twice(first, path, tuple(path.split(".")))
-            changed = with_values(_pin(changed, path, value), {path: value})
+            if _is_off(path, value):
+                changed = _switch_off(changed, path)
+            elif path.startswith("draw."):
+                changed = _with_own_entry(changed, path, value)
+            else:
+                changed = with_values(_pin(changed, path, value), {path: value})
         except FieldError as error:
             errors.append(error)
     if errors:
@@ -92,6 +113,92 @@ def _override_error(*errors: FieldError) -> ScenarioError:
     return ScenarioError(Problem.of(error, "--set") for error in errors)
 
 
+def _is_off(path: str, value: object) -> bool:
+    return path.startswith("draw.") and value == _OFF
+
+
+def _without_later_entries(raw: Raw, release: object) -> Raw:
+    """Remove the entries that ``fuzz-*`` gained after the scenario's release."""
+    with suppress(FieldError):  # the loader reports it
+        if not parse_release(CURRENT if release is None else release).widens_search:
+            for name in (*AIMED_ENTRIES, DEALING):
+                if name in _entries(raw):
+                    raw = _with_entry(raw, name, None)
+    return raw
+
+
+def _entries(raw: Raw) -> Mapping[str, Any]:
+    """Return a scenario's ``draw`` section, or nothing if it is malformed."""
+    try:
+        parse_draw(raw.get("draw"))
+    except FieldError:  # the loader reports it
+        return {}
+    return raw.get("draw") or {}
+
+
+def _entry_name(raw: Raw, path: str) -> str:
+    """Return the key in ``draw`` that ``draw.NAME`` stands for. A parameter may have two names."""
+    name = path.removeprefix("draw.")
+    if name in _entries(raw):
+        return name
+    wanted = without_alias(raw, name)
+    return next((key for key in _entries(raw) if without_alias(raw, key) == wanted), name)
+
+
+def _switch_off(raw: Raw, path: str) -> Raw:
+    """Apply ``draw.NAME=off``: give every seed the entry's first, and so simplest, alternative."""
+    name, entries = _entry_name(raw, path), _entries(raw)
+    if name in (*AIMED_ENTRIES, DEALING):  # an old release has none, which is no error
+        return _with_entry(raw, name, None) if name in entries else raw
+    dimensions = parse_draw(entries)
+    if not dimensions:
+        raise FieldError(_OFF, "a scenario that has a valid `draw`", path=("draw", name))
+    if name not in dimensions:
+        raise unknown_name_error(name, dimensions, "the entries of draw", ("draw", name))
+    settings = {**dimensions[name][0], **(entries.get(WHEN_OFF) or {}).get(name, {})}
+    raw = _with_entry(raw, name, None)
+    for drawn in dimensions[name].paths:
+        if drawn not in settings:  # it keeps the file's value, or its default
+            raw = _with_yielding_cases(raw, drawn, [{}])
+    for drawn, value in settings.items():
+        raw = with_values(_pin(raw, drawn, value), {drawn: value})
+    return raw
+
+
+def _with_own_entry(raw: Raw, path: str, entry: object) -> Raw:
+    """Apply ``draw.NAME=entry``. The user's entry is not dealt, and no aimed case replaces it."""
+    name = _entry_name(raw, path)
+    raw = with_values(raw, {path: entry})
+    entries = _entries(raw)
+    dimension = parse_draw(entries).get(name)
+    if dimension is None or name in AIMED_ENTRIES:
+        return raw
+    for drawn in dimension.paths:
+        with suppress(FieldError):  # the loader reports it
+            raw = _with_yielding_cases(raw, drawn, list(dimension.samples().values()))
+    if entries.get(DEALING) and name not in entries[DEALING]["except"]:
+        raw = _with_entry(raw, DEALING, {"except": [*entries[DEALING]["except"], name]})
+    return raw
+
+
+def _with_yielding_cases(raw: Raw, path: str, values: Sequence[Settings]) -> Raw:
+    """Make all that the user did not write in ``draw`` give way to the user's ``values``."""
+    entries = _entries(raw)
+    for name in AIMED_ENTRIES:
+        if entries.get(name):
+            cases = map(AimedCase.parse, entries[name]["one_of"])
+            # An empty case keeps its place, so that each seed draws the same one as before.
+            remaining = [case.yielding_to(raw, path, values).to_value() for case in cases]
+            raw = _with_entry(raw, name, {"one_of": remaining} if any(remaining) else None)
+    if entries.get(WHEN_OFF):
+        target, kept = resolve_path(raw, path), {}
+        for name, settings in entries[WHEN_OFF].items():
+            decided = overlapping(raw, settings, target)
+            kept[name] = {one: value for one, value in settings.items() if one not in decided}
+        raw = _with_entry(raw, WHEN_OFF, kept)
+    return raw
+
+
 def _pin(raw: Raw, path: str, value: Any) -> Raw:
     """Return a copy of the scenario in which the setting at ``path`` is no longer randomized.
 
@@ -101,8 +208,10 @@ def _pin(raw: Raw, path: str, value: Any) -> Raw:
         dimensions = parse_draw(raw.get("draw"))
     except FieldError:  # the loader reports it
         return raw
+    raw = _with_yielding_cases(raw, path, [{path: value}])
     for name, dimension in dimensions.items():
-        raw = _pin_entry(raw, name, dimension, path, value)
+        if name not in AIMED_ENTRIES:
+            raw = _pin_entry(raw, name, dimension, path, value)
     return raw
 
 
@@ -148,9 +257,10 @@ def _with_entry(raw: Raw, name: str, entry: object) -> Raw:
 
     If ``entry`` is None, the setting is removed from the ``draw`` section instead.
     """
-    updated = {**raw["draw"], name: entry}
+    updated = {**(raw["draw"] or {}), name: entry}
     entries = {key: value for key, value in updated.items() if value is not None}
-    return {**raw, "draw": entries or None}
+    has_choices = bool(entries.keys() - {DEALING, WHEN_OFF})
+    return {**raw, "draw": entries if has_choices else None}
 
 
 def _agreeing(

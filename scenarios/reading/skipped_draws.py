@@ -19,7 +19,13 @@ from splitbrain.protocols.message_dependencies import declared_fields
 from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.factory import NotDurableError
-from splitbrain.scenarios.reading.draw_syntax import Choices, Dimension, Settings, parse_draw
+from splitbrain.scenarios.reading.draw_syntax import (
+    AIMED_ENTRIES,
+    Choices,
+    Dimension,
+    Settings,
+    parse_draw,
+)
 from splitbrain.scenarios.reading.scenario import read_scenario
 from splitbrain.scenarios.reading.setting_paths import with_values
 from splitbrain.scenarios.reading.yaml import read_yaml
@@ -36,6 +42,8 @@ def applicable_dimensions(scenario: Scenario) -> dict[str, Dimension]:
     dimensions = parse_draw(scenario.raw.get("draw"))
     if _KEEP_ALIVE in dimensions and not _draws_keep_alive(scenario):
         del dimensions[_KEEP_ALIVE]
+    if not scenario.release.widens_search:
+        dimensions = {name: one for name, one in dimensions.items() if name not in AIMED_ENTRIES}
     if not scenario.release.replays_old_messages:
         dimensions.pop(_NO_FAULTS, None)
     disks = dimensions.get(_DISKS)

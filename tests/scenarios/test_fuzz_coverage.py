@@ -15,7 +15,7 @@ from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.loader import from_value, read_raw
 from splitbrain.scenarios.process.parameter_types import written_name
 from splitbrain.scenarios.process.parameters import AUTOMATIC, start_parameters
-from splitbrain.scenarios.reading.draw_syntax import parse_draw
+from splitbrain.scenarios.reading.draw_syntax import AIMED_ENTRIES, parse_draw
 from splitbrain.scenarios.reading.setting_paths import with_values
 from splitbrain.scenarios.traffic.workload import call_of, operations_of
 from splitbrain.sim.units import parse_duration
@@ -33,7 +33,8 @@ EXEMPT = dict.fromkeys(AUTOMATIC, "the cluster supplies it, from `nodes` and `to
 
 def configurations(raw):
     """Yield the scenario with each choice of ``draw`` in turn, and the first of all others."""
-    dimensions = parse_draw(raw.get("draw")).values()
+    entries = parse_draw(raw.get("draw")).items()
+    dimensions = [dimension for name, dimension in entries if name not in AIMED_ENTRIES]
     base = {**raw, "draw": None}
     first = {path: value for one in dimensions for path, value in one[0].items()}
     yield from_value(with_values(base, first))
@@ -116,7 +117,8 @@ def test_rafts_slow_replication_settings_come_with_clients_that_they_can_keep_up
     clients = parse_draw(raw["draw"])["traffic.clients"].values[-1]
     slow = [
         with_values(raw, one)
-        for dimension in parse_draw(raw["draw"]).values()
+        for name, dimension in parse_draw(raw["draw"]).items()
+        if name not in AIMED_ENTRIES
         for one in dimension.samples().values()
         if one.get("parameters.max_batch", 256) < 256 or one.get("parameters.fast_backup") is False
     ]
