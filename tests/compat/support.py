@@ -125,3 +125,27 @@ def cli(command: str, *, codes: Container[object] = (0,)) -> CommandResult:
 def cli_json(command: str) -> Any:
     """Run a command with ``--json`` and parse its output. Any verdict is accepted."""
     return json.loads(cli(f"{command} --json", codes=(0, 1, 4)).stdout)
+
+
+def resume(command: str, folder: Path) -> Any:
+    """Resume a campaign or a sweep and return its JSON output.
+
+    ``--resume`` must refuse results of other code or another version, and leave them unchanged. To
+    test that their rows are still readable, give them the header that the current code writes.
+    """
+    command += " --workers 1"
+    before = {path: path.read_bytes() for path in folder.iterdir()}
+    result = cli(f"{command} --resume --out {folder} --json", codes=(0, 1, 2))
+    if result.code != 2:
+        return json.loads(result.stdout)
+    assert {path: path.read_bytes() for path in folder.iterdir()} == before
+    cli_json(f"{command} --out new")
+    if (folder / "campaign.json").exists():
+        new, old = read_json("new/campaign.json"), read_json(folder / "campaign.json")
+        assert (new["code"], new["version"]) != (old["code"], old["version"])
+        shutil.copy("new/campaign.json", folder)
+    else:
+        rows = folder / "rows.jsonl"
+        header = Path("new/rows.jsonl").read_bytes().splitlines(keepends=True)[0]
+        rows.write_bytes(header + before[rows].partition(b"\n")[2])
+    return cli_json(f"{command} --resume --out {folder}")
