@@ -22,6 +22,7 @@ from typing import Any, cast
 
 from splitbrain._runtime.hash_seed import pin_hash_seed
 from splitbrain._user_warnings import warn_user
+from splitbrain.scenarios.class_scenarios import names_class, scenario_of_class
 from splitbrain.scenarios.completion.unbounded_checks import is_short
 from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS, core_protocol
@@ -33,7 +34,11 @@ from splitbrain.scenarios.reading.errors import Problem, ScenarioError
 from splitbrain.scenarios.reading.faults import FaultContext
 from splitbrain.scenarios.reading.graphs import GRAPH_OPTIONS, names_graph, warn_if_disconnected
 from splitbrain.scenarios.reading.likely_mistakes import ambiguous_links, misplaced_keys
-from splitbrain.scenarios.reading.overrides import parse_assignment, with_overrides
+from splitbrain.scenarios.reading.overrides import (
+    format_assignment,
+    parse_assignment,
+    with_overrides,
+)
 from splitbrain.scenarios.reading.yaml import (
     MAX_BYTES,
     MAX_DEPTH,
@@ -50,6 +55,7 @@ __all__ = [
     "FOLDERS",
     "LIBRARY",
     "ScenarioError",
+    "expand_class",
     "find",
     "from_bytes",
     "from_value",
@@ -110,6 +116,25 @@ def find(name_or_path: str | Path) -> Path:
     if fuzzed is not None:
         return FOLDERS["hunts"] / f"fuzz-{fuzzed.registered}.yaml"
     raise _not_found_error(text, bundled=known)
+
+
+def expand_class(name: str, changes: Sequence[str] = ()) -> tuple[str, tuple[str, ...]]:
+    """Replace a class by the scenario that it stands for, and a first ``protocol=`` override.
+
+    Any other name is returned as it is, and so is one that a file or a bundled scenario has.
+
+    Raises:
+        ScenarioError: If the class cannot be imported, or extends no core protocol.
+    """
+    try:
+        find(name)
+    except ScenarioError:
+        is_class = names_class(name)
+    else:
+        is_class = False
+    if not is_class:
+        return name, tuple(changes)
+    return scenario_of_class(name), (format_assignment("protocol", name), *changes)
 
 
 def _not_found_error(text: str, bundled: Iterable[str]) -> ScenarioError:
@@ -204,8 +229,9 @@ def load_scenario(name: str, changes: Sequence[str] = ()) -> Scenario:
     """Load a scenario with command-line overrides (``path=value``), or raise ScenarioError.
 
     If ``name`` is a path, its directory is added to ``sys.path`` so that a protocol module next to
-    the file can be imported.
+    the file can be imported. It may also be a class; see `expand_class`.
     """
+    name, changes = expand_class(name, changes)
     path = find(name)
     folder = str(path.parent.resolve())
     if str(path) == name and folder not in sys.path:

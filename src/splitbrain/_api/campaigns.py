@@ -21,7 +21,7 @@ from splitbrain._api.argument_validation import (
 )
 from splitbrain._api.errors import ArgumentError, NoFailureError
 from splitbrain._api.importable_names import interactive_code, require_importable_by_workers
-from splitbrain._api.loading import assignments, dotted, load_with
+from splitbrain._api.loading import assignments, dotted, load_with, without_class
 from splitbrain._api.multi_run_results import BatchResult
 from splitbrain.report.campaign import MAX_EXPLAINED_KINDS
 from splitbrain.report.explanation.model import Explanation
@@ -135,7 +135,7 @@ class CampaignResult(BatchResult):
 
 
 def campaign(
-    wanted: str | Path | Mapping[str, Any] | Scenario,
+    wanted: str | Path | Mapping[str, Any] | Scenario | type,
     seeds: Seeds = 100,
     *,
     metrics: Sequence[str] = (),
@@ -157,7 +157,8 @@ def campaign(
     `CampaignResult.explanations`, one seed of each kind of failure is run again with a trace.
 
     Args:
-        wanted: The scenario, in any form that `load` accepts.
+        wanted: The scenario, in any form that `load` accepts. A subclass of a core protocol stands
+            for its fuzzing scenario, such as ``"fuzz-raft"``.
         seeds: A count N for seeds 1 to N, or the seeds themselves.
         metrics: Metrics to plot, such as ``"qos.phi.t_d"``. Defaults to the main ones.
         workers: The number of processes, or ``"auto"`` for one per core. With more than one, a
@@ -187,7 +188,8 @@ def campaign(
     """
     _validate_options(stop_after, out, resume)
     stop, seed_s = Stop(stop_after, seconds(time)), seconds(seed_time)
-    scenario, overrides = _load_with_runtimes(wanted, dotted(changes), seed_s)
+    wanted, overrides = without_class(wanted, dotted(changes))
+    scenario, overrides = _load_with_runtimes(wanted, overrides, seed_s)
     source: Path | Scenario
     if isinstance(wanted, str | Path):
         source, name = find(wanted).absolute(), str(wanted)

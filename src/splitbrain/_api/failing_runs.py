@@ -72,7 +72,9 @@ def guarded_imports(
         sys.path[:] = [entry for entry in sys.path if entry not in inside]
 
 
-def run_inputs(source: ScenarioLike, seed: int | None, overrides: Mapping[str, Any]) -> RunInputs:
+def run_inputs(
+    source: ScenarioLike | type, seed: int | None, overrides: Mapping[str, Any]
+) -> RunInputs:
     """Read the scenario, fault plan and seed from a run folder, a trace file or a scenario."""
     path = stored_run(source, seed, overrides)
     if path is None:
@@ -96,7 +98,7 @@ def run_inputs(source: ScenarioLike, seed: int | None, overrides: Mapping[str, A
 
 
 def select_run(
-    source: RunResult | CampaignResult | ScenarioLike,
+    source: RunResult | CampaignResult | ScenarioLike | type,
     seed: int | None,
     kind: str | None,
     overrides: Mapping[str, Any],

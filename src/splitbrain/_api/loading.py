@@ -4,20 +4,25 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Mapping
-from contextlib import nullcontext
+from contextlib import nullcontext, suppress
 from pathlib import Path
 from typing import Any
 
 from splitbrain._api.errors import ArgumentError
-from splitbrain._api.importable_names import drop_stale_code, remember, with_references
-from splitbrain.scenarios.loader import FOLDERS, ScenarioLike, find, scenario_of
+from splitbrain._api.importable_names import drop_stale_code, reference, remember, with_references
+from splitbrain.scenarios.class_scenarios import EXPECTED, alternative_for, fuzzing_scenario_of
+from splitbrain.scenarios.loader import FOLDERS, ScenarioLike, expand_class, find, scenario_of
 from splitbrain.scenarios.model import Scenario
-from splitbrain.scenarios.reading.overrides import format_assignment
+from splitbrain.scenarios.reading.overrides import format_assignment, parse_assignment
 from splitbrain.sim.programs.command.keys import remembering_trust
+from splitbrain.sim.validation import FieldError
 
 
-def load(scenario: str | Path | Mapping[str, Any] | Scenario, /, **changes: Any) -> Scenario:
+def load(scenario: str | Path | Mapping[str, Any] | Scenario | type, /, **changes: Any) -> Scenario:
     """Load and validate a scenario. Every function that takes a scenario accepts these forms.
+
+    A subclass of a core protocol, or its ``module:Class``, stands for that protocol's fuzzing
+    scenario: ``sb.load(MyRaft)`` is ``sb.load("fuzz-raft", protocol=MyRaft)``.
 
     A dict has the keys of a scenario file; ``protocol``, ``nodes`` and ``duration`` are required.
     Where a file says ``module:name``, a dict may hold the module-level class or function itself.
@@ -32,7 +37,8 @@ def load(scenario: str | Path | Mapping[str, Any] | Scenario, /, **changes: Any)
     so add the check ``"progress"`` to detect one.
 
     Args:
-        scenario: The name of a bundled scenario, the path of a YAML file, a dict or a `Scenario`.
+        scenario: The name of a bundled scenario, the path of a YAML file, a dict, a `Scenario`,
+            or a subclass of a core protocol.
         **changes: Scenario keys to override. Write ``__`` for each dot of a nested key:
             ``link__loss="5%"`` sets ``link.loss``. ``mistake="votes-twice"`` selects a seeded bug.
 
@@ -41,7 +47,8 @@ def load(scenario: str | Path | Mapping[str, Any] | Scenario, /, **changes: Any)
 
     Raises:
         ScenarioError: If the scenario is missing or invalid. It lists every validation error.
-        ArgumentError: If a class or function cannot be imported by name, such as a lambda.
+        ArgumentError: If a class or function cannot be imported by name, such as a lambda, or if
+            a class that extends no core protocol is given as the scenario.
 
     Example:
         ::
@@ -70,17 +77,13 @@ def dotted(changes: Mapping[str, Any]) -> dict[str, Any]:
     return {name.replace("__", "."): with_references(value) for name, value in changes.items()}
 
 
-def load_with(source: ScenarioLike, overrides: Mapping[str, Any]) -> Scenario:
+def load_with(wanted: ScenarioLike | type, overrides: Mapping[str, Any]) -> Scenario:
     """Load a scenario like `load`, with overrides keyed by dotted path."""
     drop_stale_code()
+    source, overrides = without_class(wanted, overrides)
     is_written_in_python = isinstance(source, Mapping) and _holds_code(source.get("protocol"))
     if isinstance(source, Mapping):
         source = with_references(source)
-    elif callable(source):
-        raise ArgumentError(
-            f"expected a scenario, got {source!r}; put the protocol class in a dict: "
-            '{"protocol": MyProcess, "nodes": 3, "duration": "10s"}'
-        )
     elif not isinstance(source, Scenario):
         folder = find(source).parent
         if folder not in FOLDERS.values() and str(folder.resolve()) not in sys.path:
@@ -89,6 +92,34 @@ def load_with(source: ScenarioLike, overrides: Mapping[str, Any]) -> Scenario:
         scenario = scenario_of(source, with_references(overrides))
     remember(scenario.raw)
     return scenario
+
+
+def without_class(
+    source: ScenarioLike | type, overrides: Mapping[str, Any]
+) -> tuple[ScenarioLike, Mapping[str, Any]]:
+    """Replace a class, or its name, by the scenario and the override that it stands for."""
+    if isinstance(source, str):
+        name, implied = expand_class(source)
+        return name, {**dict(map(parse_assignment, implied)), **overrides}
+    if not callable(source):
+        return source, overrides
+    if (scenario := fuzzing_scenario_of(source)) is None:
+        raise ArgumentError(f"expected {EXPECTED}, got {source!r}; {_advice_for(source)}")
+    return scenario, {"protocol": reference(source), **overrides}
+
+
+def _advice_for(code: object) -> str:
+    """Say how to test a class or function that stands for no scenario."""
+    with suppress(ArgumentError, FieldError):  # the advised call will report these
+        instead = alternative_for(reference(code))
+        if instead.changes:
+            changes = instead.changes.items()
+            keywords = (f"{path.replace('.', '__')}={value!r}" for path, value in changes)
+            arguments = ", ".join([repr(instead.scenario), *keywords])
+            return f"{instead.reason}:\n  sb.campaign({arguments})"
+    return (
+        'put the protocol class in a dict: {"protocol": MyProcess, "nodes": 3, "duration": "10s"}'
+    )
 
 
 def _holds_code(protocol: object) -> bool:

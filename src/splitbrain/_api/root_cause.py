@@ -73,7 +73,7 @@ NotReproducibleError = continuations.NotReproducibleError
 
 
 def decided(
-    failing: RunResult | CampaignResult | str | Path | Mapping[str, Any] | Scenario,
+    failing: RunResult | CampaignResult | str | Path | Mapping[str, Any] | Scenario | type,
     *,
     runs: int = MAX_CONTINUATIONS,
     draws: int = 1,

@@ -54,7 +54,7 @@ CACHE = "tries.jsonl"
 _MAX_SEEDS_PER_KIND = 5
 """How many of a kind's failing seeds are tried, since a code change may shift some schedules."""
 
-Failing = RunResult | CampaignResult | str | Path | Mapping[str, Any] | Scenario
+Failing = RunResult | CampaignResult | str | Path | Mapping[str, Any] | Scenario | type
 
 
 @dataclass(frozen=True, slots=True)
@@ -183,7 +183,7 @@ def shrink(
 
 
 def shrink(
-    failing: RunResult | CampaignResult | str | Path | Mapping[str, Any] | Scenario,
+    failing: RunResult | CampaignResult | str | Path | Mapping[str, Any] | Scenario | type,
     *,
     runs: int | None = None,
     time: TimeLimit | None = None,

@@ -33,7 +33,7 @@ from splitbrain.sim.programs.lifecycle import CannotRun
 
 
 def run(
-    wanted: str | Path | Mapping[str, Any] | Scenario,
+    wanted: str | Path | Mapping[str, Any] | Scenario | type,
     seed: int | Mapping[str, Any] | None = None,
     *,
     trace: bool = True,

@@ -118,7 +118,7 @@ def report_lines(result: SweepResult) -> Iterator[str]:
 
 
 def sweep(
-    wanted: str | Path | Mapping[str, Any] | Scenario,
+    wanted: str | Path | Mapping[str, Any] | Scenario | type,
     vary: Mapping[str, Sequence[Any]] | None = None,
     seeds: Seeds = 10,
     *,

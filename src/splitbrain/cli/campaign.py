@@ -30,6 +30,7 @@ _TRACED_SEEDS = 20  # a run of real servers takes seconds
 
 @with_examples(
     "splitbrain fuzz fuzz-2pc --num-seeds 20",
+    "splitbrain fuzz changes:MyRaft --until-failure     # a subclass in changes.py",
     "splitbrain fuzz fuzz-raft --mistake votes-twice --until-failure",
     "splitbrain fuzz my-scenario.yaml --set nemesis=auto --time 10m",
     "splitbrain fuzz hunt-elections --mistake votes-twice --stop-after 3",
@@ -48,7 +49,7 @@ _TRACED_SEEDS = 20  # a run of real servers takes seconds
         "--verbose",
     ),
 )
-@scenario_argument()
+@scenario_argument(metavar="NAME|FILE|module:Class")
 @seeds_option(
     10_000_000,
     "Seeds to run. A single number is a count: 5 means seeds 1 to 5. "
@@ -127,6 +128,9 @@ def command(
     verbose: bool,
 ) -> None:
     """Fuzz a scenario with many seeds, and report failures, their rates and coverage.
+
+    Your subclass of a core protocol, given as module:Class, stands for that protocol's fuzzing
+    scenario: changes:MyRaft means fuzz-raft --set protocol=changes:MyRaft.
 
     With `nemesis: auto`, each seed gets faults of its own. By default, seeds 1 to 1,000 run, or 1
     to 20 with real servers. The report explains the most frequent kind of failure; --verbose

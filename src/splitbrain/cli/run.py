@@ -54,7 +54,7 @@ class Settings:
     """The options of ``splitbrain run``.
 
     ``name`` is the scenario argument and ``changes`` holds the overrides, both as the user typed
-    them.
+    them, except that a class is replaced by its scenario and an override.
     """
 
     name: str
@@ -81,6 +81,7 @@ class Settings:
     "splitbrain run raft",
     "splitbrain run detectors-five-regions --num-seeds 20",
     "splitbrain run my-scenario.yaml --seed 7 --set link.loss=5% --set nodes=7",
+    "splitbrain run changes:MyRaft --seed 7",
     "splitbrain run my-scenario.yaml --plot run.svg",
     "splitbrain run my-scenario.yaml --check-determinism",
     "splitbrain run raft-figure-8 --mistake commits-old-terms",
@@ -88,7 +89,7 @@ class Settings:
     "splitbrain run my-scenario.yaml --json | jq .verdict",
     common_options=("--seed", "--num-seeds", "--set", "--mistake", "--out", "--json", "--verbose"),
 )
-@scenario_argument("name")
+@scenario_argument("name", "NAME|FILE|module:Class")
 @seed_option
 @seeds_option(10_000, "Run once per seed. 5 means seed 5 only; all: the scenario's seeds.")
 @time_option("With several seeds: start no new ones after this wall-clock time.")
@@ -145,7 +146,8 @@ def command(
 ) -> None:
     """Run a bundled scenario (see splitbrain list) or a scenario file.
 
-    A file or link shared from the browser lab (splitbrain site) also works.
+    A file or link shared from the browser lab (splitbrain site) also works. Your subclass of a core
+    protocol, given as module:Class, runs in that protocol's fuzzing scenario, such as fuzz-raft.
 
     Prints a timeline of what happened, and the verdict. Stores the trace, the result, the scenario,
     the faults, a viewer (view.html) and, if matplotlib is installed, a plot in runs/NAME-seedN-….
@@ -170,7 +172,7 @@ def command(
         settings = replace(settings, name=str(scenario_file), changes=changes)
         if seed is None and seeds is None:
             seed = shared_run.seed
-    scenario = _load(settings)
+    scenario, settings = _load(settings)
     if machine is not None:
         from splitbrain.grpc_runner.calibration import read_machine
 
@@ -199,15 +201,18 @@ def command(
 
 
 @rare_gc(100_000)  # importing the simulator creates many objects and little garbage
-def _load(settings: Settings) -> Scenario:
-    from splitbrain.scenarios.loader import load_scenario
+def _load(settings: Settings) -> tuple[Scenario, Settings]:
+    from splitbrain.scenarios.loader import expand_class, load_scenario
     from splitbrain.scenarios.runner import validate_coverage_conditions
 
-    scenario = load_scenario(settings.name, settings.changes)
+    name, changes = expand_class(settings.name, settings.changes)
+    if name != settings.name:
+        settings = replace(settings, name=name, changes=changes, overridden=True)
+    scenario = load_scenario(name, changes)
     validate_coverage_conditions(scenario)
     if not settings.silent:
         note_implied_size(scenario)
-    return scenario
+    return scenario, settings
 
 
 def _run_twice(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> int:

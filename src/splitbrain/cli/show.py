@@ -45,11 +45,13 @@ def command(
     ctx: click.Context, scenario: str, source: bool, changes: tuple[str, ...], as_json: bool
 ) -> None:
     """Describe a scenario: its protocol, nodes, network, faults and checks."""
-    from splitbrain.scenarios.loader import find, load_scenario
+    from splitbrain.scenarios.loader import expand_class, find, load_scenario
 
     if source and (as_json or changes):
         ctx.fail("--source prints the file unchanged; it cannot be combined with --json or --set")
     if source:
+        if (name := expand_class(scenario)[0]) != scenario:
+            ctx.fail(f"{scenario} is a class; for its scenario's file, give {name} instead")
         text = find(scenario).read_text(encoding="utf-8").rstrip("\n")
         print_text(text) if sys.stdout.isatty() else click.echo(text)  # escape only for a terminal
         return

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator
+from hashlib import blake2b
 from itertools import chain
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -236,7 +237,16 @@ def resolve_run_argument(
     if path is not None:
         return *inputs, (path if path.is_dir() else path.parent) / what
     number = "" if seed is None else f"-seed{seed}"
-    return *inputs, ensure_runs_folder() / f"{inputs.scenario.name}{number}-{what}"
+    return *inputs, ensure_runs_folder() / f"{_folder_stem(run, inputs.scenario)}{number}-{what}"
+
+
+def _folder_stem(run: str, scenario: Scenario) -> str:
+    """Name a scenario's folder. Classes share their scenario, so each adds a hash of its name."""
+    from splitbrain.scenarios.loader import expand_class
+
+    if expand_class(run)[0] == run:
+        return scenario.name
+    return f"{scenario.name}-{blake2b(run.encode(), digest_size=4).hexdigest()}"
 
 
 class _Progress:

@@ -90,7 +90,7 @@ class ScenarioRunner:
                 "simulate() was given no scenario, and the test has no "
                 '@pytest.mark.splitbrain(scenario="…")'
             )
-        if isinstance(wanted, (Scenario, Mapping)):
+        if isinstance(wanted, (Scenario, Mapping, type)):
             return load_with(wanted, changes)
         return load_with(self._path(str(wanted)), changes)
 

@@ -62,7 +62,7 @@ def plan_campaign(
     """Load a scenario and create a campaign for it.
 
     Args:
-        name: The name of a bundled scenario, or the path of a scenario file.
+        name: The name of a bundled scenario, the path of a scenario file, or ``module:Class``.
         changes: Scenario overrides, in the ``PATH=VALUE`` form of ``--set``.
         metrics: Whether to compute the scenario's metrics for each seed.
         seed_s: The time limit of the trial run of ``runtime: auto``; 0 for the default.
@@ -70,16 +70,17 @@ def plan_campaign(
     Raises:
         ScenarioError: If the scenario is invalid. It lists every validation error.
     """
-    from splitbrain.scenarios.loader import load_scenario, scenario_of
+    from splitbrain.scenarios.loader import expand_class, load_scenario, scenario_of
     from splitbrain.scenarios.reading.overrides import format_assignment
     from splitbrain.scenarios.runner import validate_coverage_conditions
     from splitbrain.scenarios.runtime_choice import choose_runtimes
 
-    scenario = load_scenario(str(name), changes)
+    name, changes = expand_class(str(name), changes)
+    scenario = load_scenario(name, changes)
     validate_coverage_conditions(scenario)
     runtimes = choose_runtimes(scenario, seed_s)
     changes = [*changes, *(format_assignment(*one) for one in runtimes.items())]
-    words = [str(name), *(word for change in changes for word in ("--set", change))]
+    words = [name, *(word for change in changes for word in ("--set", change))]
     return Campaign(scenario_of(scenario, runtimes), tuple(words), metrics)
 
 

@@ -1,0 +1,221 @@
+"""Finds the scenario that a class stands for.
+
+Suppose that ``changes.py`` defines ``Announces``, a subclass of the bundled Raft server. Then
+``splitbrain fuzz changes:Announces`` means the fuzzing scenario of that core protocol:
+
+    splitbrain fuzz fuzz-raft --set protocol=changes:Announces
+
+No other class stands for a scenario. Its error shows a command that does test it, which depends on
+what it is: an estimator, a state machine, a subclass of another bundled protocol, and so on.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+from splitbrain._runtime import shell
+from splitbrain.protocols.detectors.estimator import Estimator
+from splitbrain.scenarios.process.class_loading import import_object, module_of
+from splitbrain.scenarios.process.profiles import profile_of
+from splitbrain.scenarios.process.registry import PROTOCOLS, resolve
+from splitbrain.scenarios.reading.errors import Problem, ScenarioError
+from splitbrain.scenarios.reading.overrides import format_assignment
+from splitbrain.scenarios.reading.yaml import MAX_BYTES, read_yaml
+from splitbrain.scenarios.reading.yaml_events import UnreadableError
+from splitbrain.sim.validation import FieldError
+
+EXPECTED = (
+    "a scenario, or a subclass of RaftServer, TwoPhaseCommit, PushHeartbeat or RumorMongering"
+)
+_HUNTS = Path(__file__).parent / "hunts"
+_CLASS_IN_FILE = re.compile(r"(?P<module>\w+(?:[/\\]\w+)*)\.py::?(?P<name>\w+)")
+
+
+@dataclass(frozen=True, slots=True)
+class Alternative:
+    """What to run instead of a class that stands for no scenario.
+
+    Attributes:
+        reason: What the class is, in words that lead up to the command.
+        scenario: The scenario to fuzz, or "" if the user has yet to write one.
+        changes: That scenario's overrides, by dotted path.
+    """
+
+    reason: str
+    scenario: str = ""
+    changes: Mapping[str, Any] = field(default_factory=dict)
+
+    @property
+    def command(self) -> str:
+        """The command line to paste into a shell."""
+        if not self.scenario:
+            return "splitbrain new protocol example"
+        words = ["splitbrain", "fuzz", self.scenario]
+        for path, value in self.changes.items():
+            words += ["--set", format_assignment(path, value)]
+        return shell.join(words)
+
+
+def names_class(name: str) -> bool:
+    """Return whether ``name`` is meant as a class: ``module:Class``, or a plugin's protocol."""
+    if ":" not in name:
+        return PROTOCOLS.path_of(name) is not None
+    module, _, attribute = name.partition(":")
+    is_reference = all(part.isidentifier() for part in (*module.split("."), attribute))
+    return is_reference or _CLASS_IN_FILE.fullmatch(name) is not None
+
+
+def fuzzing_scenario_of(cls: object) -> str | None:
+    """Return the name of the scenario that ``cls`` stands for, if it extends a core protocol."""
+    profile = profile_of(cls) if isinstance(cls, type) else None
+    return None if profile is None else f"fuzz-{profile.registered}"
+
+
+def scenario_of_class(name: str) -> str:
+    """Import the class ``name``, and return the name of the scenario that it stands for.
+
+    Raises:
+        ScenarioError: If the import fails, or the class extends no core protocol.
+    """
+    try:
+        _refuse_file_name(name)
+        if scenario := fuzzing_scenario_of(_import(name)):
+            resolve(name)  # its errors would otherwise point into the bundled file
+            return scenario
+        instead = alternative_for(name)
+        raise FieldError(name, EXPECTED, hint=f"{instead.reason}:\n  {instead.command}")
+    except FieldError as error:
+        raise ScenarioError([Problem.of(error, name)]) from None
+
+
+def _refuse_file_name(name: str) -> None:
+    match = _CLASS_IN_FILE.fullmatch(name)
+    if match and Path(f"{match['module']}.py").is_file():
+        module = re.sub(r"[/\\]", ".", match["module"])
+        hint = f"name the module instead of its file: {module}:{match['name']}"
+        raise FieldError(name, "package.module:Class", hint=hint)
+
+
+def _import(name: str) -> object:
+    """Return what ``name`` refers to. If that is nothing, raise the error of ``protocol: name``."""
+    if ":" in name:
+        module, attribute = module_of(name, "Class")
+        if hasattr(module, attribute):
+            return getattr(module, attribute)
+    return resolve(name).cls
+
+
+# -- what to run instead --------------------------------------------------------------------------
+
+
+def alternative_for(name: str) -> Alternative:
+    """Say how to test the object ``name``, which is no subclass of a core protocol.
+
+    Raises:
+        FieldError: If it cannot be imported, or is an invalid estimator or state machine.
+    """
+    from splitbrain.protocols.machines import Machine  # most commands need no state machine
+
+    target = _import(name)
+    cls = target if isinstance(target, type) else type(target)
+    if isinstance(target, type) and issubclass(target, Estimator):
+        return _for_estimator(name)
+    if issubclass(cls, Machine):
+        return _for_machine(name)
+    try:
+        process_class = resolve(name).cls
+    except FieldError as error:
+        return _for_non_protocol(name, error)
+    return _for_protocol(name, process_class)
+
+
+def _for_estimator(name: str) -> Alternative:
+    from splitbrain.scenarios.process.parameter_types import written_name
+    from splitbrain.scenarios.process.user_estimators import UserEstimator
+
+    required = {written_name(parameter): "VALUE" for parameter in UserEstimator(name).required}
+    reason = "this is an estimator, which runs inside the heartbeat protocol"
+    if required:
+        reason += "; replace each VALUE"
+    detectors = {"mine": {"use": name, **required}}
+    changes = {"parameters.detectors": detectors, "nemesis": "auto", "checks": "auto"}
+    return Alternative(reason, "heartbeat", changes)
+
+
+def _for_machine(name: str) -> Alternative:
+    from splitbrain.protocols.machines import MACHINES
+    from splitbrain.scenarios.process.machines import fits_bundled_model, load_machine, supports
+
+    machine = load_machine(name, name)
+    reason = "this is a state machine, which Raft replicates"
+    changes: dict[str, Any] = {"traffic.machine": name, "nemesis": "auto"}
+    has_model = any(
+        supports(bundled(), machine) and fits_bundled_model(machine, kind)
+        for kind, bundled in MACHINES.items()
+    )
+    if not has_model:
+        reason += "; to check its results too, add the check linearizable with a model of your own"
+        changes["checks"] = ["replicated-log"]
+    return Alternative(reason, "raft", changes)
+
+
+def _for_non_protocol(name: str, error: FieldError) -> Alternative:
+    """Point to a class of the same module that does stand for a scenario, if there is one."""
+    reason = f"this is not a protocol ({error.hint})" if error.hint else "this is not a protocol"
+    if not isinstance(import_object(name), type):
+        reason = "this is not a class"
+    module, _ = module_of(name, "Class")
+    for attribute, value in vars(module).items():
+        if (scenario := fuzzing_scenario_of(value)) and value.__module__ == module.__name__:
+            changes = {"protocol": f"{name.partition(':')[0]}:{attribute}"}
+            return Alternative(f"{reason}, but {attribute} can be fuzzed", scenario, changes)
+    return Alternative(f"{reason}; to start a protocol, generate an example")
+
+
+def _for_protocol(name: str, cls: type) -> Alternative:
+    """Find a scenario file in the current folder, or else a bundled one for a base class."""
+    for path, raw in _read_all(Path().glob("*.yaml")):
+        if name in _protocols_by_path(raw).values():
+            return Alternative("this protocol has a scenario of its own", str(path))
+    registered = {protocol.path: protocol.name for protocol in PROTOCOLS.values()}
+    for base in cls.__mro__:
+        bundled = registered.get(f"{base.__module__}:{base.__qualname__}")
+        if bundled and (found := _in_bundled_hunt(name, bundled)):
+            return found
+    return Alternative(
+        f"a protocol of your own needs a scenario file with `protocol: {name}`, its workload and "
+        "its checks; for a file to adapt, generate an example"
+    )
+
+
+def _in_bundled_hunt(name: str, bundled: str) -> Alternative | None:
+    """Put the class ``name`` into the first scenario that generates faults for ``bundled``."""
+    for file, raw in _read_all(_HUNTS.glob("*.yaml")):  # fuzz-* sorts before hunt-*
+        for path, protocol in _protocols_by_path(raw).items():
+            if protocol == bundled and raw.get("nemesis") and not raw.get("mistake"):
+                reason = f"this extends {bundled}, which is not a core protocol, so name a scenario"
+                return Alternative(reason, file.stem, {path: name})
+    return None
+
+
+def _protocols_by_path(raw: Mapping[str, Any]) -> dict[str, object]:
+    """Return the protocol of each node kind, by the path with which ``--set`` replaces it."""
+    protocol = raw.get("protocol")
+    if isinstance(protocol, Mapping):
+        return {f"protocol.{kind}": one for kind, one in protocol.items()}
+    return {"protocol": protocol}
+
+
+def _read_all(files: Iterable[Path]) -> Iterator[tuple[Path, Mapping[str, Any]]]:
+    """Yield the files that hold a mapping, in the order of their names, each with its data."""
+    for file in sorted(files):
+        with suppress(OSError, UnreadableError):
+            if not file.is_file() or file.stat().st_size > MAX_BYTES:
+                continue
+            if isinstance(raw := read_yaml(file.read_bytes()).value, Mapping):
+                yield file, raw
