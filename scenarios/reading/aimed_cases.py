@@ -16,6 +16,8 @@ The user did not write the case, so it gives way to whatever the user did write.
 case would be pointless or unfair to a correct protocol, so an override that changes one of them
 makes the case empty. A seed also runs without its case if that would make the scenario invalid, or
 add a fault that the assumptions rule out.
+
+Beside ``one_of``, the key ``every_case`` may hold the settings and needs that the cases share.
 """
 
 from __future__ import annotations
@@ -84,7 +86,9 @@ class AimedCase:
 
     def is_met_by(self, raw: Raw) -> bool:
         """Return whether a scenario's data has the values that this case needs."""
-        values = values_at(raw, self.needs)
+        # An assumption that is not written is the protocol's, which `fits_assumptions` compares.
+        assumed = {path: one for path, one in self.needs.items() if path.startswith("assumptions.")}
+        values = assumed | values_at(raw, self.needs)
         return all(values.get(path) == value for path, value in self.needs.items())
 
     def fits_assumptions(self, scenario: Scenario) -> bool:
@@ -93,6 +97,12 @@ class AimedCase:
         if not faults:
             return True
         declared = common_assumptions(map(scenario.maker(), scenario.nodes))
+        # A case may undo an assumption that the seed drew, but none that the protocol declares.
+        settings = {**self.preferences, **self.needs}
+        if settings.get("assumptions.crashes") == "recover" and declared.crashes != "recover":
+            return False
+        if settings.get("assumptions.duplicates") and not declared.duplicates:
+            return False
         overrides = dict(scenario.assumptions)
         crashes = overrides.pop("crashes", declared.crashes)
         model = replace(declared, **overrides)
@@ -150,6 +160,8 @@ def overlapping(raw: Mapping[str, Any], paths: Iterable[str], target: Path) -> l
     for path in paths:
         # A path that does not resolve may do so after the user's change, or after a seed's draws.
         resolved: Path = (path.partition(".")[0],)
+        if not overlap(resolved, target):  # which is much faster to see than the whole path
+            continue
         with suppress(FieldError):
             resolved = resolve_path(raw, path)
         if overlap(resolved, target):

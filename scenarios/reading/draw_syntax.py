@@ -22,7 +22,7 @@ Settings = Mapping[str, Any]
 """Values by dotted path, as for ``--set``."""
 
 # The bundled ``fuzz-*`` scenarios use these names. They are not offered to users.
-AIMED_ENTRIES = ("bundled_lasting_faults", "bundled_aimed_cases")
+AIMED_ENTRIES = ("bundled_membership_cases", "bundled_lasting_faults", "bundled_aimed_cases")
 """The entries whose alternatives are `aimed_cases`, in the order in which they are applied."""
 NEEDS = "needs"
 APPENDS = {"faults+": "faults", "workload+": "workload", "checks+": "checks"}
@@ -139,11 +139,26 @@ def _parse_entry(name: str, value: object) -> Dimension | None:
         if isinstance(value, Mapping) and all(isinstance(one, Mapping) for one in value.values()):
             return None
         raise FieldError(value, "a mapping from the name of an entry to settings")
+    if name in AIMED_ENTRIES:
+        value = _with_shared_settings(value)
     dimension = _parse_dimension(name, value)
     if name in AIMED_ENTRIES and not _has_aimed_cases(dimension):
         allowed = f"{{one_of: [...]}}, in which {NEEDS} is a mapping, and appended items are a list"
         raise FieldError(value, allowed)
     return dimension
+
+
+def _with_shared_settings(entry: object) -> object:
+    """Copy the settings and needs under ``every_case`` into each case that is not empty."""
+    match entry:
+        case {"every_case": {"needs": {**needs}, **shared}, "one_of": [*cases]}:
+            if all(isinstance(one, Mapping) for one in cases):
+                merged = [
+                    {**shared, **one, NEEDS: {**needs, **one.get(NEEDS, {})}} if one else {}
+                    for one in cases
+                ]
+                return {"one_of": merged}
+    return entry
 
 
 def _has_aimed_cases(dimension: Dimension) -> bool:

@@ -32,7 +32,7 @@ from pathlib import Path
 from typing import Any
 
 from splitbrain.scenarios.model import Scenario
-from splitbrain.scenarios.reading.aimed_cases import EMPTY, AimedCase, overlapping
+from splitbrain.scenarios.reading.aimed_cases import EMPTY, AimedCase
 from splitbrain.scenarios.reading.dealing import dealt
 from splitbrain.scenarios.reading.draw_syntax import (
     AIMED_ENTRIES,
@@ -200,12 +200,20 @@ class _ConfigurationSpace:
         needs = [resolve_path(raw, path) for case in cases.values() for path in case.needs]
         record = {}
         for name, dimension in self.dimensions.items():
-            is_needed = any(overlapping(raw, dimension.paths, need) for need in needs)
+            is_needed = any(overlap(path, need) for path in self._paths[name] for need in needs)
             fixed = {"one_of": [values_at(raw, dimension.paths)]} if is_needed else None
             record[name] = fixed or self._record[name]
         record |= {name: {"one_of": [values_at(raw, paths[name])]} for name in cases}
         concrete = read_with_draw(with_values(raw, {"drawn": record}), self.base.source)
         return concrete if all(case.fits_assumptions(concrete) for case in cases.values()) else None
+
+    @cached_property
+    def _paths(self) -> dict[str, list[FieldPath]]:
+        """The resolved paths of each entry."""
+        return {
+            name: [resolve_path(self.base.raw, path) for path in dimension.paths]
+            for name, dimension in self.dimensions.items()
+        }
 
     def _stream_name(self, name: str) -> str:
         """Return an entry's stream. The label of a ``one_of`` is no setting, even if one has it."""

@@ -168,7 +168,11 @@ def _switch_off(raw: Raw, path: str) -> Raw:
 def _with_own_entry(raw: Raw, path: str, entry: object) -> Raw:
     """Apply ``draw.NAME=entry``. The user's entry is not dealt, and no aimed case replaces it."""
     name = _entry_name(raw, path)
+    removed = parse_draw(_entries(raw)).get(name) if entry is None else None
     raw = with_values(raw, {path: entry})
+    if removed is not None and name not in AIMED_ENTRIES:
+        for drawn in removed.paths:  # each keeps the file's value in every seed
+            raw = _with_yielding_cases(raw, drawn, [{}])
     entries = _entries(raw)
     dimension = parse_draw(entries).get(name)
     if dimension is None or name in AIMED_ENTRIES:
@@ -186,7 +190,8 @@ def _with_yielding_cases(raw: Raw, path: str, values: Sequence[Settings]) -> Raw
     entries = _entries(raw)
     for name in AIMED_ENTRIES:
         if entries.get(name):
-            cases = map(AimedCase.parse, entries[name]["one_of"])
+            entry = parse_draw({name: entries[name]})[name]
+            cases = (AimedCase.parse(entry[index]) for index in range(len(entry)))
             # An empty case keeps its place, so that each seed draws the same one as before.
             remaining = [case.yielding_to(raw, path, values).to_value() for case in cases]
             raw = _with_entry(raw, name, {"one_of": remaining} if any(remaining) else None)

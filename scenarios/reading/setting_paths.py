@@ -79,7 +79,11 @@ def resolve_path(raw: Mapping[str, Any], dotted: str) -> Path:
     Paths that name the same setting give the same tuple. For example, a check can be named by its
     id or by its index.
     """
-    _, path = _locate(deepcopy({**raw, "draw": None}), dotted)
+    scratch = {**raw, "draw": None}
+    section = full_path(scratch, dotted).partition(".")[0]
+    if section in scratch:
+        scratch[section] = deepcopy(scratch[section])  # the only one that `_locate` modifies
+    _, path = _locate(scratch, dotted)
     parents, last = path[:-1], path[-1]
     return (*parents, _aliases(raw, parents).get(str(last), last))
 

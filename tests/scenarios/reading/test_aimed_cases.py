@@ -7,7 +7,7 @@ import pytest
 import splitbrain as sb
 from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
 from splitbrain.scenarios.loader import ScenarioError, from_value, groups, read_raw, scenario_of
-from splitbrain.scenarios.reading.draw_syntax import AIMED_ENTRIES
+from splitbrain.scenarios.reading.draw_syntax import AIMED_ENTRIES, parse_draw
 from splitbrain.scenarios.reading.drawn_configurations import validating_values_late
 from splitbrain.scenarios.reading.overrides import with_overrides
 from splitbrain.search.shrinking.configuration import ConfigurationShrinker
@@ -42,6 +42,11 @@ class NeedsReliableLinks(PushHeartbeat):
     pass
 
 
+@sb.assumes(crashes="stop")
+class NeverRestarts(PushHeartbeat):
+    pass
+
+
 def drawn(changes=None, seed=1, **entries):
     """Return the data of a seed's scenario, with overrides and further entries of ``draw``."""
     raw = {**BASE, "draw": {**BASE["draw"], **entries}}
@@ -69,6 +74,21 @@ def test_two_entries_both_append():
     raw = drawn(bundled_lasting_faults={"one_of": [{"faults+": [PAUSE], "link.latency": "7ms"}]})
     assert raw["faults"] == [CRASH, PAUSE, PARTITION]
     assert raw["link"]["latency"] == "9ms"
+
+
+def test_cases_start_from_what_every_case_has_and_empty_ones_stay_empty():
+    shared = {"needs": {"link.loss": "1%", "nodes": 4}, "link.latency": "7ms"}
+    entry = {"every_case": shared, "one_of": [{"needs": {"nodes": 5}}, {}]}
+    raws = [drawn({"duration": "4s"}, seed, bundled_aimed_cases=entry) for seed in range(12)]
+    found = {(raw["nodes"], raw["link"].get("loss"), raw["link"]["latency"]) for raw in raws}
+    assert found == {(5, "1%", "7ms"), (3, None, "1ms"), (3, None, "2ms")}
+
+
+def test_case_may_need_the_crash_model_of_the_protocol_but_not_change_it():
+    entry = {"one_of": [{"faults+": [PAUSE], "needs": {"assumptions.crashes": "recover"}}]}
+    assert drawn({"assumptions": {}}, bundled_aimed_cases=entry)["faults"] == [CRASH, PAUSE]
+    for changes in ({"assumptions.crashes": "stop"}, {"protocol": f"{__name__}:NeverRestarts"}):
+        assert drawn(changes, bundled_aimed_cases=entry)["faults"] == [CRASH]
 
 
 def test_later_case_is_left_out_if_it_changes_what_an_earlier_one_needs():
@@ -159,8 +179,9 @@ def test_every_bundled_case_applies_to_the_bundled_class(name):
     """A seed silently runs without an invalid case, so a misspelled one would go unnoticed."""
     raw = read_raw(name)
     plain = {key: entry for key, entry in raw["draw"].items() if key not in AIMED_ENTRIES}
+    entries = parse_draw(raw["draw"])
     for entry in AIMED_ENTRIES:
-        for case in filter(None, raw["draw"].get(entry, {}).get("one_of", ())):
+        for case in filter(None, entries[entry].alternatives if entry in entries else ()):
             with validating_values_late():
                 scenario = from_value({**raw, "draw": {**plain, entry: {"one_of": [case]}}})
             assert any(entry in scenario.for_seed(seed).raw["drawn"] for seed in (1, 2, 3)), case
@@ -179,7 +200,8 @@ def test_off_gives_every_seed_the_first_alternative():
 
 
 def test_null_keeps_the_files_own_values():
-    assert drawn({"draw.size": None}, size=SIZES)["nodes"] == 3
+    case = {"one_of": [{"faults+": [PAUSE], "nodes": 6}]}
+    assert drawn({"draw.size": None}, size=SIZES, bundled_aimed_cases=case)["nodes"] == 3
 
 
 def test_off_does_not_undo_another_override():
@@ -199,4 +221,4 @@ def test_raft_without_membership_has_no_learners_and_only_calls_that_find_no_lea
         concrete = scenario.for_seed(seed)
         changes = [item for item in concrete.workload if item.invoke == "ChangeMembership"]
         assert {(item.at_us, item.times) for item in changes} == {(0, 1)}
-        assert not concrete.raw["parameters"].keys() & {"learners", "voters"}
+        assert not any(map(concrete.raw["parameters"].get, ("learners", "voters")))
