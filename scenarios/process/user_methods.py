@@ -1,4 +1,4 @@
-"""Records which of the methods that a user added to a bundled protocol a run calls.
+"""Records which of the methods and lines that a user added to a bundled protocol a run reaches.
 
 Suppose that a subclass of ``RaftServer`` defines ``is_uptodate`` instead of ``is_up_to_date``. The
 run then tests the bundled Raft, and holds, so the report adds a note:
@@ -7,7 +7,10 @@ run then tests the bundled Raft, and holds, so the report adds a note:
       you mean 'is_up_to_date'?
 
 The cause is read from the classes. Whether a method ran is always observed, because an invariant or
-``getattr`` may call one that no class mentions. `MethodCoverage` combines the records of many runs.
+``getattr`` may call one that no class mentions.
+
+A method can also run without reaching the branch that the user changed, so its lines are watched
+too. `MethodCoverage` combines the records of many runs.
 """
 
 from __future__ import annotations
@@ -25,7 +28,10 @@ from typing import TYPE_CHECKING, get_args
 
 from splitbrain._compat.inspection import function_of, names_used
 from splitbrain._compat.members import names_of_member
+from splitbrain._runtime.error_attribution import SourceLine
 from splitbrain._runtime.first_call import can_watch, real_code, watch_first_call
+from splitbrain._runtime.line_probes import watch_lines
+from splitbrain._runtime.method_coverage import UnreachedLines
 from splitbrain._runtime.parameters import HookName
 from splitbrain.protocols.contract import STATE_ROLES
 from splitbrain.protocols.spec import spec_of
@@ -42,35 +48,61 @@ _LOOKED_UP = frozenset({*get_args(HookName), *STATE_ROLES, "shards", "abstract_s
 
 
 class MethodCalls:
-    """A cluster's shared state, which records the user's methods that its run calls.
+    """A cluster's shared state, which records the user's methods and lines that its run reaches.
 
     Attributes:
         outcomes: For each method, None if it ran. Otherwise the reason why no run can call it, or
             "" if another run might. This is empty if the run was not watched.
+        unreached: The lines that did not run, of the methods that did and of generators. A method
+            has no entry if all its lines ran, or if it has no source.
     """
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         self.outcomes: dict[str, str | None] = {}
+        self.unreached: dict[str, UnreachedLines] = {}
 
     @contextmanager
     def watch(self) -> Iterator[None]:
-        """Record the calls inside the block, and then set `outcomes`."""
+        """Record the calls inside the block, and then set `outcomes` and `unreached`."""
         classes = classes_of(node.process for node in self._cluster.nodes.values())
         methods = _find_methods(classes)
         called: set[FunctionType] = set()
+        unreached = {method.function: set[int]() for method in methods}
         with ExitStack() as hooks:
-            for method in methods:
-                hooks.enter_context(watch_first_call(method.function, called))
+            for function, lines in unreached.items():
+                hooks.enter_context(watch_lines(function, lines))
+                if can_watch(function):
+                    hooks.enter_context(watch_first_call(function, called))
             yield
+        lines_by_label: dict[str, set[int]] = {}
         for method in methods:
-            outcome = None if method.function in called else _find_obstacle(method, classes)
-            self.outcomes.setdefault(method.label, outcome)
+            function = method.function
+            if can_watch(function):
+                outcome = None if function in called else _find_obstacle(method, classes)
+                self.outcomes.setdefault(method.label, outcome)
+                if outcome is not None:
+                    continue
+            # Two classes that one function has made have the same lines.
+            lines = lines_by_label.setdefault(method.label, unreached[function])
+            lines &= unreached[function]
+            self._record_lines(method, lines)
+
+    def _record_lines(self, method: _Method, lines: set[int]) -> None:
+        self.unreached.pop(method.label, None)
+        if listed := _without_silenced(real_code(method.function), lines):
+            file = SourceLine.of(method.function, listed[0]).file
+            self.unreached[method.label] = UnreachedLines(file=file, lines=listed)
 
 
 def method_outcomes(cluster: Cluster) -> dict[str, str | None]:
     """Return the field ``methods`` of a finished run's row; see `MethodCoverage`."""
     return cluster.get_or_create_shared_state(MethodCalls).outcomes
+
+
+def unreached_lines(cluster: Cluster) -> dict[str, UnreachedLines]:
+    """Return the field ``unreached_lines`` of a finished run's row; see `MethodCoverage`."""
+    return cluster.get_or_create_shared_state(MethodCalls).unreached
 
 
 class _Method:
@@ -103,7 +135,6 @@ def _find_methods(classes: Sequence[type]) -> list[_Method]:
         method
         for method in methods
         if method.name not in called_elsewhere
-        and can_watch(method.function)
         and not (_is_replaced(method) or _is_unedited_copy(method) or _is_silenced(method))
     ]
 
@@ -212,6 +243,23 @@ def _is_silenced(method: _Method) -> bool:
     lines = linecache.getlines(code.co_filename)[code.co_firstlineno - 1 :]  # decorators come first
     definition = next((line for line in lines if line.lstrip().startswith("def ")), "")
     return _SILENCED.search(definition) is not None
+
+
+def _without_silenced(code: CodeType, lines: set[int]) -> list[int]:
+    """Sort lines of ``code``, except those that have the comment or are indented under it."""
+    source = linecache.getlines(code.co_filename)
+    kept = []
+    silenced_indent = None
+    first, last = code.co_firstlineno, max(lines, default=0)
+    for number, text in enumerate(source[first - 1 : last], first):
+        statement = text.lstrip()
+        indent = len(text) - len(statement)
+        is_code = statement and not statement.startswith("#")
+        if is_code and (silenced_indent is None or indent <= silenced_indent):
+            silenced_indent = indent if _SILENCED.search(text) else None
+        if silenced_indent is None and number in lines:
+            kept.append(number)
+    return kept
 
 
 def _find_obstacle(method: _Method, classes: Iterable[type]) -> str:

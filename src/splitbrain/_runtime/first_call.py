@@ -15,6 +15,8 @@ from contextlib import contextmanager
 from functools import cache
 from types import CodeType, FunctionType
 
+from splitbrain._runtime.line_probes import without_probes
+
 _SUSPENDS = inspect.CO_GENERATOR | inspect.CO_COROUTINE | inspect.CO_ASYNC_GENERATOR
 # The stub must have as many free variables as the function has cells in its closure. It removes its
 # own frame from a traceback, so that a failure reads the same in the first call as in any other.
@@ -41,7 +43,7 @@ def real_code(function: FunctionType) -> CodeType:
     """Return a function's own code, even while it is being watched."""
     code = function.__code__
     hook = _hook_in(code)
-    return code if hook is None else hook.code
+    return without_probes(function, code if hook is None else hook.code)
 
 
 @contextmanager
