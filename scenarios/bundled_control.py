@@ -17,13 +17,13 @@ from typing import Any
 
 from splitbrain.scenarios.checks import recovers, tolerance
 from splitbrain.scenarios.model import CheckSpec, Scenario
+from splitbrain.scenarios.process.class_defaults import bundled_counterpart
 from splitbrain.scenarios.process.node_kinds import Kind, Kinds
 from splitbrain.scenarios.process.parameters import accepted_keys
-from splitbrain.scenarios.process.registry import resolve
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.validation import FieldError
 
-_SEEDS = 5
+CONTROL_SEEDS = 5
 # Beyond the limits, serving within the bound can be a matter of luck. A control that needs only a
 # quarter of it in every seed makes it unlikely that a correct subclass needs all of it.
 _MARGIN = 4
@@ -59,7 +59,7 @@ def _excused_scenario(
 
     control = _control_scenario(run, recovery.bound_us)
     has_served = False
-    for seed in range(run.seed, run.seed + _SEEDS):
+    for seed in range(run.seed, run.seed + CONTROL_SEEDS):
         try:
             again = simulate(control, seed)
         except FieldError:  # the scenario needs something that only the subclass has
@@ -78,13 +78,7 @@ def _excused_scenario(
 
 
 def _control_scenario(run: RunResult, bound_us: int) -> Scenario:
-    """Return a run's scenario with the bundled class, and without the subclass's own parameters."""
-    scenario, bundled = run.scenario, resolve("raft")
-    known = accepted_keys(bundled)
-
-    def without_own(parameters: Mapping[str, Any]) -> dict[str, Any]:
-        return {key: value for key, value in parameters.items() if key in known}
-
+    """Return the scenario in which the bundled class must serve under a run's faults."""
     if tolerance.exceeded_limit(run):
         bound_us //= _MARGIN
     demand = {
@@ -93,14 +87,32 @@ def _control_scenario(run: RunResult, bound_us: int) -> Scenario:
         tolerance.IS_CONTROL: True,
     }
     return replace(
+        as_bundled(run.scenario),
+        faults=run.initial_plan,
+        nemesis=None,
+        checks=(CheckSpec(recovers.NAME, demand),),
+    )
+
+
+def as_bundled(scenario: Scenario) -> Scenario:
+    """Return a seed's scenario with the bundled class in place of a subclass or a seeded bug.
+
+    The parameters stay, including the subclass's defaults, unless only the subclass has them.
+    Nothing is measured.
+    """
+    (kind,) = scenario.right
+    bundled = bundled_counterpart(kind.protocol)
+    known = accepted_keys(bundled)
+
+    def without_own(parameters: Mapping[str, Any]) -> dict[str, Any]:
+        return {key: value for key, value in parameters.items() if key in known}
+
+    return replace(
         scenario,
         right=Kinds((Kind("", bundled, scenario.nodes),)),
         mistake=None,
         parameters=without_own(scenario.parameters),
         node_parameters={node: without_own(own) for node, own in scenario.node_parameters.items()},
-        faults=run.initial_plan,
-        nemesis=None,
-        checks=(CheckSpec(recovers.NAME, demand),),
         metrics=(),
         sometimes={},
         takes_measures=False,

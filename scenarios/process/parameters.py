@@ -16,6 +16,7 @@ parameters to classes that declare them. A class, or its module, may define thes
 from __future__ import annotations
 
 from collections.abc import Callable, Container, Iterable, Mapping
+from dataclasses import dataclass
 from functools import lru_cache
 from itertools import chain
 from typing import Any, TypeVar, get_type_hints
@@ -50,6 +51,13 @@ AUTOMATIC = ("me", "peers", "members", "nodes", "neighbours", "_kinds", "_inform
 """Process parameters supplied by the cluster, which a scenario cannot set."""
 _POSITIVE = ("interval_us", "period_us")
 """Timer periods, which must be positive or simulated time would never advance."""
+
+
+@dataclass(frozen=True, slots=True)
+class ParsedValue:
+    """A parameter's value that needs no parsing, such as a default taken from another class."""
+
+    value: Any
 
 
 def parameter_names(protocol: Protocol) -> list[str]:
@@ -264,6 +272,8 @@ def _by_annotation(
 
 def read_parameter(cls: type, field: str, annotation: Any, value: object) -> Any:
     """Parse one process parameter according to its annotation, or raise FieldError."""
+    if isinstance(value, ParsedValue):
+        return value.value
     if _selects_machine(cls, field):
         return INITIAL_MACHINES.find(value)
     special = _custom_parser(cls, field)

@@ -1,0 +1,84 @@
+"""Finds the parameters of a bundled protocol to which a user's subclass gives its own default.
+
+A subclass sets a default by assigning the name in its body, as in ``k = 1``, even if that is the
+bundled value. Raft's options are the fields of one value, so an option counts only if it differs
+from the bundled default, or if the user's own class of options declares it again.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from inspect import get_annotations
+from typing import Any
+
+from splitbrain._runtime.parameters import option_annotations, written_name
+from splitbrain.protocols.spec import _MISSING, spec_of
+from splitbrain.scenarios.process.class_loading import Protocol, hints_of, is_bundled_protocol
+from splitbrain.scenarios.process.parameters import AUTOMATIC, ParsedValue
+from splitbrain.scenarios.process.registry import resolve
+
+_SEEDED_BUGS = "splitbrain.protocols.seeded_bugs"
+
+
+@dataclass(frozen=True, slots=True)
+class ClassDefault:
+    """A default that a subclass sets, by its name in Python, such as ``interval_us``."""
+
+    name: str
+    value: Any
+
+    @property
+    def key(self) -> str:
+        """Its name in a scenario's ``parameters``."""
+        return "machine" if self.name == "initial" else written_name(self.name)
+
+
+def bundled_base(cls: type) -> type | None:
+    """Return the nearest correct bundled class among a class and its bases, if there is one."""
+    bundled = (base for base in cls.__mro__ if is_bundled_protocol(base))
+    correct = (base for base in bundled if not base.__module__.startswith(_SEEDED_BUGS))
+    return next(correct, None)
+
+
+def class_defaults(cls: type) -> list[ClassDefault]:
+    """Return the defaults that a user's class sets, in the bundled class's order."""
+    base = bundled_base(cls)
+    if base is None or is_bundled_protocol(cls):
+        return []
+    own, bundled = spec_of(cls).params, spec_of(base).params
+    assigned = {name for user in _user_classes(cls) for name in vars(user)}
+    defaults = []
+    for name in bundled:
+        if name in AUTOMATIC or name not in assigned or own.get(name, _MISSING) is _MISSING:
+            continue
+        if name == "options" and option_annotations(base, hints_of):
+            defaults += _own_options(cls, base)
+        else:
+            defaults.append(ClassDefault(name, own[name]))
+    return defaults
+
+
+def _user_classes(cls: type) -> Iterator[type]:
+    return (base for base in cls.__mro__ if not is_bundled_protocol(base))
+
+
+def _own_options(cls: type, base: type) -> Iterator[ClassDefault]:
+    own, bundled = spec_of(cls).params["options"], spec_of(base).params["options"]
+    declared = {name for user in _user_classes(type(own)) for name in get_annotations(user)}
+    in_effect = option_annotations(cls, hints_of)
+    for name in option_annotations(base, hints_of):
+        if name not in in_effect:  # the subclass uses this name for something else
+            continue
+        value = getattr(own, name)
+        if name in declared or value != getattr(bundled, name):
+            yield ClassDefault(name, value)
+
+
+def bundled_counterpart(protocol: Protocol) -> Protocol:
+    """Return the bundled protocol that a subclass extends, with the same defaults."""
+    base = bundled_base(protocol.cls)
+    assert base is not None
+    bundled = resolve(f"{base.__module__}:{base.__qualname__}")
+    defaults = {one.key: ParsedValue(one.value) for one in class_defaults(protocol.cls)}
+    return replace(bundled, defaults={**defaults, **protocol.defaults})
