@@ -21,7 +21,10 @@ from splitbrain.scenarios.reading.overrides import format_assignment
 from splitbrain.scenarios.reading.setting_paths import without_alias
 
 # A heading names the seed, the seeded bug and the drawn settings in any case.
-_NOT_SETTINGS = ("name", "title", "text", "seeds", "mistake", "metrics", "release", "draw", "drawn")
+_NOT_SETTINGS = (
+    *("name", "title", "text", "seeds", "mistake", "metrics", "release"),
+    *("draw", "drawn", "fitted"),
+)
 _WRITTEN_BY_AUTO = ("faults", "duration", "traffic", "workload", "clocks", "time_scale")
 _MAX_LISTED = 3
 _MAX_ASSIGNMENT_WIDTH = 60

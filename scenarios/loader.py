@@ -215,14 +215,32 @@ def scenario_of(wanted: ScenarioLike, changes: Mapping[str, Any] | None = None) 
     if not changes:
         return wanted if isinstance(wanted, Scenario) else load(wanted)
     if isinstance(wanted, Scenario):
-        return from_value(with_overrides(wanted.written, changes), wanted.source)
+        return from_value(_changed(wanted.written, changes, wanted.source), wanted.source)
     # An override of a graph's options must apply before the graph's file is replaced by its data.
     rereads_graph = not changes.keys().isdisjoint(GRAPH_OPTIONS)
     raw = read_raw(wanted, inline=not rereads_graph)
     topology = raw.get("topology")
     if rereads_graph and isinstance(topology, str) and names_graph(topology):
         raw["topology"] = {"graph": topology}
-    return _warn_of_likely_mistakes(from_value(with_overrides(raw, changes), find(wanted)))
+    path = find(wanted)
+    return _warn_of_likely_mistakes(from_value(_changed(raw, changes, path), path))
+
+
+def _changed(
+    raw: Mapping[str, Any], changes: Mapping[str, Any], source: Path | None
+) -> dict[str, Any]:
+    """Apply overrides. A bundled ``fuzz-*`` that they give another class is fitted to it."""
+    if "protocol" in changes and source is not None and _is_bundled_search(raw, source):
+        from splitbrain.scenarios.fitting.fit import with_fitted_overrides  # rarely needed
+
+        return with_fitted_overrides(dict(raw), changes)
+    return with_overrides(raw, changes)
+
+
+def _is_bundled_search(raw: Mapping[str, Any], source: Path) -> bool:
+    """Return whether data is that of a bundled scenario that draws parameters, as we wrote it."""
+    is_bundled = source.resolve().parent == FOLDERS["hunts"].resolve()
+    return is_bundled and source.stem.startswith("fuzz-") and raw == read_raw(source)
 
 
 def load_scenario(name: str, changes: Sequence[str] = ()) -> Scenario:

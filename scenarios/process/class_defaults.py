@@ -48,7 +48,7 @@ def class_defaults(cls: type) -> list[ClassDefault]:
         return []
     own, bundled = spec_of(cls).params, spec_of(base).params
     assigned = {name for user in _user_classes(cls) for name in vars(user)}
-    defaults = []
+    defaults: list[ClassDefault] = []
     for name in bundled:
         if name in AUTOMATIC or name not in assigned or own.get(name, _MISSING) is _MISSING:
             continue

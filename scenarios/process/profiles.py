@@ -10,8 +10,12 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from splitbrain.scenarios.process.class_defaults import class_defaults
 from splitbrain.scenarios.process.class_loading import is_bundled_protocol
 from splitbrain.scenarios.process.node_kinds import Kinds
+from splitbrain.scenarios.process.registry import resolve
+from splitbrain.scenarios.releases import CURRENT, KEY, parse_release
+from splitbrain.sim.validation import FieldError
 
 _PACKAGE = "splitbrain.protocols."
 
@@ -57,12 +61,24 @@ class Profile:
         )
 
     def missing_parameters(self, raw: Mapping[str, Any]) -> dict[str, Any]:
-        """Return the parameters to add to a scenario's data, unless it has chosen otherwise."""
+        """Return the parameters to add to a scenario's data, unless it or its class has chosen."""
         given = raw.get("parameters") or {}
-        if not isinstance(given, Mapping) or not given.keys().isdisjoint(self.needed_parameters):
+        if not (isinstance(given, Mapping) and self.needed_parameters):
+            return {}
+        chosen = {*given, *_keys_set_by_class(raw)}
+        if not chosen.isdisjoint(self.needed_parameters):
             return {}
         defaults = {**self.companion_parameters, **self.needed_parameters}
-        return {key: value for key, value in defaults.items() if key not in given}
+        return {key: value for key, value in defaults.items() if key not in chosen}
+
+
+def _keys_set_by_class(raw: Mapping[str, Any]) -> list[str]:
+    try:
+        release = parse_release(raw.get(KEY) or CURRENT)
+        cls = resolve(raw.get("protocol")).cls
+    except FieldError:  # the loader reports it
+        return []
+    return [default.key for default in class_defaults(cls)] if release.widens_search else []
 
 
 PROFILES = (

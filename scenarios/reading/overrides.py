@@ -240,7 +240,9 @@ def _pin_entry(raw: Raw, name: str, dimension: Dimension, path: str, value: Any)
         return _with_entry(raw, name, None)
     remaining = []  # each alternative, without the settings that the override replaces
     for alternative in _agreeing(raw, dimension, replaced, {path: value}):
-        pinned = with_values(with_values(raw, alternative), {path: value})
+        pinned = with_values(raw, alternative)
+        with suppress(FieldError):  # this alternative has replaced the check that `path` names
+            pinned = with_values(pinned, {path: value})
         still_drawn = [drawn for drawn in alternative if drawn not in replaced]
         remaining.append(values_at(pinned, still_drawn))
     if not any(remaining):

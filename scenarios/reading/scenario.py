@@ -58,6 +58,7 @@ from splitbrain.scenarios.reading.scalar_fields import (
 )
 from splitbrain.scenarios.releases import CURRENT, Release, parse_release
 from splitbrain.scenarios.runs.fault_targets import inferred_roles
+from splitbrain.scenarios.runs.fitting_record import FITTED, parse_fitting
 from splitbrain.scenarios.traffic.client_nodes import NodeTraffic
 from splitbrain.scenarios.traffic.custom_machines import servers_machine
 from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
@@ -82,7 +83,8 @@ KEYS = (
     *("name", "title", "text", "protocol", "parameters", "node_parameters", "nodes", "topology"),
     *("link", "service", "inbox", "disk", "clocks", "workload", "traffic", "faults", "nemesis"),
     *("checks", "metrics", "duration", "seeds", "unavailable_after", "random_ties", "mistake"),
-    *("sometimes", "draw", "drawn", "assumptions", "time_scale", "simpy", "release", LOSS_UNTIL),
+    *("sometimes", "draw", "drawn", FITTED, "assumptions", "time_scale", "simpy", "release"),
+    LOSS_UNTIL,
 )
 """The top-level keys of a scenario file."""
 REQUIRED_KEYS = ("protocol", "nodes", "duration")
@@ -161,6 +163,7 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
     _check_names(fields, kinds, values["checks"])
     for key in ("draw", "drawn"):  # only their syntax: paths and values need a valid scenario
         fields.read_optional(key, parse_draw, None)
+    fields.read_optional(FITTED, parse_fitting, None)
     fields.errors[:] = [at_bare_name(one, bare) for error in fields.errors for one in error.errors]
     fields.raise_errors()
     assert context.right is not None and context.topology is not None

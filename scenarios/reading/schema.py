@@ -184,6 +184,7 @@ def _keys() -> dict[str, Schema]:
         "sometimes": {"type": "object", "additionalProperties": _coverage_condition(PATH_SCHEMA)},
         "draw": _draw(),
         "drawn": _draw(),
+        "fitted": {"type": "object"},
         "assumptions": _assumptions(),
         "time_scale": _ref("positive_duration"),
         "simpy": _any(PATH_SCHEMA, _list(PATH_SCHEMA)),

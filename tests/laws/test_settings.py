@@ -70,7 +70,7 @@ AUTO = {"nemesis": "auto", "seeds": [4]}
 NEMESIS = {"budget": 6, "kinds": ["crash", "pause", "partition"]}
 SCENARIO = {
     **dict.fromkeys(("name", "title", "text", "checks", "metrics", "sometimes"), NOT_SIMULATED),
-    **dict.fromkeys(("unavailable_after", "drawn"), NOT_SIMULATED),
+    **dict.fromkeys(("unavailable_after", "drawn", "fitted"), NOT_SIMULATED),
     "simpy": NEEDS_FILE,
     "protocol": Sample("phi-accrual"),
     "nodes": Sample(5),

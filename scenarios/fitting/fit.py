@@ -1,0 +1,94 @@
+"""Applies the overrides that give a bundled ``fuzz-*`` scenario a user's subclass."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from contextlib import suppress
+from typing import Any
+
+from splitbrain.scenarios.fitting.dependent_settings import with_default_pinned
+from splitbrain.scenarios.fitting.detectors import detection_factor, with_estimator_defaults
+from splitbrain.scenarios.fitting.times import time_factors, with_scaled_times
+from splitbrain.scenarios.process.class_defaults import bundled_base, class_defaults
+from splitbrain.scenarios.process.class_loading import is_bundled_protocol
+from splitbrain.scenarios.process.registry import resolve
+from splitbrain.scenarios.reading.overrides import with_overrides
+from splitbrain.scenarios.reading.setting_paths import Raw, check_id, resolve_path
+from splitbrain.scenarios.releases import CURRENT, KEY, parse_release
+from splitbrain.scenarios.runs.fitting_record import FITTED, Fitting
+from splitbrain.sim.validation import FieldError, Path
+
+
+def with_fitted_overrides(raw: Raw, changes: Mapping[str, Any]) -> Raw:
+    """Fit the data of a bundled ``fuzz-*`` to the overrides' ``protocol``, and apply them.
+
+    Raises:
+        ScenarioError: If the path of an override is invalid.
+    """
+    unfitted = with_overrides(raw, changes)
+    cls = _users_subclass(raw, unfitted)
+    if cls is None:
+        return unfitted
+    overridden = list(_resolved_paths(unfitted, changes))
+    own_parameters = [path for path in overridden if path[0] == "parameters"]
+    defaults = [
+        default
+        for default in class_defaults(cls)
+        if not _is_overridden(default.key, own_parameters, unfitted)
+    ]
+    if not (defaults or own_parameters):
+        return unfitted  # the bounds were written for these parameters
+
+    bundled = raw["protocol"]
+    raw = {**raw, "protocol": changes["protocol"]}
+    factors = time_factors(raw, bundled, defaults)
+    if bundled == "heartbeat" and any(default.key == "detectors" for default in defaults):
+        factors = factors._replace(schedule=max(factors.schedule, detection_factor(raw, defaults)))
+    elif bundled == "heartbeat" and factors.system != 1:
+        raw = with_estimator_defaults(raw)
+    fitted = with_scaled_times(raw, factors)
+    for default in defaults:
+        fitted = with_default_pinned(fitted, bundled, default)
+    fitted = with_overrides(fitted, changes)
+    record = Fitting(
+        defaults=tuple(default.key for default in defaults),
+        time_factor=float(factors.schedule),
+        own_checks=_changed_checks(fitted, changes),
+    )
+    return {**fitted, FITTED: record.to_value()}
+
+
+def _users_subclass(raw: Raw, changed: Raw) -> type | None:
+    """Return the class of the changed scenario, if it is to be fitted to that class."""
+    try:
+        release = parse_release(changed.get(KEY) or CURRENT)
+        cls = resolve(changed["protocol"]).cls
+    except FieldError:  # the loader reports it
+        return None
+    if not release.widens_search or is_bundled_protocol(cls):
+        return None
+    return cls if bundled_base(cls) is resolve(raw["protocol"]).cls else None
+
+
+def _resolved_paths(raw: Raw, changes: Mapping[str, Any]) -> Iterator[Path]:
+    for path in changes:
+        with suppress(FieldError):  # a later override has replaced what this one changed
+            yield resolve_path(raw, path)
+
+
+def _is_overridden(key: str, paths: list[Path], changed: Raw) -> bool:
+    """Return whether one of the overridden ``paths`` in ``parameters`` sets a parameter."""
+    if ("parameters",) in paths:
+        return key in (changed["parameters"] or ())
+    return any(path[1] == key for path in paths)
+
+
+def _changed_checks(raw: Raw, changes: Mapping[str, Any]) -> tuple[str, ...]:
+    checks = raw.get("checks")
+    if not isinstance(checks, list):
+        return ()
+    changed = []
+    for path in _resolved_paths(raw, changes):
+        if path[0] == "checks":
+            changed += checks if len(path) == 1 else [checks[int(path[1])]]
+    return tuple(dict.fromkeys(str(check_id(check)) for check in changed))

@@ -1,0 +1,162 @@
+"""A bundled ``fuzz-*`` tests a subclass with its own defaults, and is fair to it."""
+
+import pytest
+from hypothesis import find
+
+import splitbrain as sb
+from splitbrain import MS, SECOND
+from splitbrain.scenarios.process.class_defaults import class_defaults
+from splitbrain.scenarios.reading.drawn_configurations import validating_values_late
+from splitbrain.scenarios.runs.fitting_record import parse_fitting
+from splitbrain.sim.validation import FieldError
+from splitbrain.testing import scenarios
+from tests.scenarios.fitting import subclasses as own
+
+
+@pytest.fixture(autouse=True)
+def load_quickly():
+    with validating_values_late():
+        yield
+
+
+def first_process(scenario, seed):
+    return scenario.for_seed(seed).maker()("n1")
+
+
+def verdicts(name, cls, seeds, **changes):
+    scenario = sb.load(name, protocol=cls, **changes)
+    return (sb.run(scenario, seed=seed, trace=False).verdict.verdict for seed in seeds)
+
+
+@pytest.mark.parametrize(
+    ("cls", "expected"),
+    [
+        (own.PlainRaft, {}),
+        (own.LeasedRaft, {"reads": "lease", "clock_drift_ppm": 500}),
+        (own.ExtendedRaft, {"check_quorum": True, "window": 8}),
+        (own.SlowHeartbeat, {"interval": 5 * SECOND}),
+        (own.Pushing, {"mode": "push"}),
+        (own.InheritsPulling, {"mode": "pull"}),
+    ],
+)
+def test_class_defaults_are_those_that_the_user_wrote(cls, expected):
+    assert {default.key: default.value for default in class_defaults(cls)} == expected
+
+
+@pytest.mark.parametrize(
+    ("cls", "field", "value"),
+    [(own.OneContact, "k", 1), (own.FiveContacts, "k", 5), (own.Pushing, "mode", "push")],
+)
+def test_every_seed_keeps_the_default_of_the_class(cls, field, value):
+    scenario = sb.load("fuzz-gossip", protocol=cls)
+    assert {getattr(first_process(scenario, seed), field) for seed in range(12)} == {value}
+    # It is not written out, so a stored run follows a change of the class.
+    assert field not in scenario.for_seed(1).parameters
+
+
+def test_an_override_wins_over_the_default_of_the_class():
+    scenario = sb.load("fuzz-gossip", protocol=own.Pulling, parameters__mode="push-pull")
+    assert {first_process(scenario, seed).mode for seed in range(6)} == {"push-pull"}
+
+
+def test_a_loaded_scenario_is_fitted_like_its_name():
+    loaded = sb.load(sb.load("fuzz-gossip"), protocol=own.OneContact)
+    assert loaded.raw == sb.load("fuzz-gossip", protocol=own.OneContact).raw
+
+
+def test_release_1_0_replaces_the_default_of_the_class():
+    scenario = sb.load("fuzz-gossip", protocol=own.Pulling, release="1.0")
+    assert len({first_process(scenario, seed).mode for seed in range(12)}) == 3
+
+
+def test_a_class_without_defaults_gets_the_bundled_scenario():
+    fitted = sb.load("fuzz-raft", protocol=own.PlainRaft).raw
+    assert {**fitted, "protocol": "raft"} == sb.load("fuzz-raft").raw
+
+
+@pytest.mark.parametrize(
+    ("cls", "release", "k", "mode"),
+    [
+        (own.Pulling, None, None, "pull"),
+        (own.OneContact, None, 1, "push"),
+        (own.OneContact, "1.0", None, "push-pull"),
+    ],
+)
+def test_auto_keeps_the_default_of_the_class(cls, release, k, mode):
+    scenario = sb.load({"protocol": cls, "checks": "auto", "release": release})
+    process = first_process(scenario, 1)
+    assert (process.k, process.mode) == (k, mode)
+
+
+def test_a_default_selects_the_checks_that_go_with_it():
+    scenario = sb.load("fuzz-2pc", protocol=own.CooperativeCommit)
+    promises = {scenario.for_seed(seed).checks[0].parameters["may_block"] for seed in range(6)}
+    assert promises == {"all-uncertain"}
+
+
+@pytest.mark.moderate
+def test_the_bounds_follow_the_longest_timeout_and_the_links_the_shortest():
+    plain, patient = sb.load("fuzz-raft"), sb.load("fuzz-raft", protocol=own.PatientRaft)
+    assert patient.duration_us == 5 * plain.duration_us  # 1 s instead of 200 ms
+    assert patient.checks[2].parameters["bound_us"] == 5 * 4500 * MS
+    assert patient.raw["link"] == plain.raw["link"]
+
+
+@pytest.mark.moderate
+def test_clocks_drift_no_more_than_the_class_declares():
+    scenario = sb.load("fuzz-raft", protocol=own.LeasedRaft)
+    drifts_ppm = {ppm for seed in range(6) for _, ppm in scenario.for_seed(seed).clocks.values()}
+    assert 0 < max(drifts_ppm) - min(drifts_ppm) < 500
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("name", "cls"),
+    [
+        ("fuzz-raft", own.SlowRaft),
+        ("fuzz-raft", own.CountingRaft),
+        ("fuzz-heartbeat", own.SlowHeartbeat),
+        ("fuzz-heartbeat", own.FastHeartbeat),
+        ("fuzz-heartbeat", own.OwnTimeout),
+        ("fuzz-heartbeat", own.GuardedHeartbeat),
+        ("fuzz-2pc", own.SlowCommit),
+        ("fuzz-gossip", own.FiveContacts),
+    ],
+)
+def test_a_correct_class_with_other_defaults_holds(name, cls):
+    assert set(verdicts(name, cls, (1, 2, 4))) == {"ok"}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("name", "cls"),
+    [
+        ("fuzz-raft", own.SlowRaftWithoutQuorum),
+        ("fuzz-heartbeat", own.SlowDeafHeartbeat),
+        ("fuzz-heartbeat", own.OwnDeafTimeout),
+    ],
+)
+def test_a_broken_class_with_other_defaults_fails(name, cls):
+    assert "violated" in verdicts(name, cls, (1, 2, 4))
+
+
+@pytest.mark.slow
+def test_the_report_names_the_defaults_and_the_factor():
+    result = sb.campaign("fuzz-heartbeat", protocol=own.SlowHeartbeat, seeds=1)
+    (note,) = [note for note in result.summary["notes"] if "SlowHeartbeat's own interval" in note]
+    assert "multiplied by 5" in note
+
+
+@pytest.mark.slow
+def test_hypothesis_examples_keep_the_default_of_the_class():
+    example = find(scenarios("fuzz-gossip", protocol=own.OneContact), lambda _: True)
+    assert first_process(sb.load(example), 1).k == 1
+
+
+@pytest.mark.parametrize(
+    "value",
+    [3, {}, {"defaults": [1], "time_factor": 1, "own_checks": []}, {"defaults": []}],
+)
+def test_a_malformed_record_is_refused(value):
+    with pytest.raises(FieldError, match="remove this key"):
+        parse_fitting(value)
