@@ -20,7 +20,7 @@ from typing import Any
 
 from splitbrain._runtime import shell
 from splitbrain.protocols.detectors.estimator import Estimator
-from splitbrain.scenarios.process.class_loading import import_object, module_of
+from splitbrain.scenarios.process.class_loading import module_of
 from splitbrain.scenarios.process.profiles import profile_of
 from splitbrain.scenarios.process.registry import PROTOCOLS, resolve
 from splitbrain.scenarios.reading.errors import Problem, ScenarioError
@@ -127,11 +127,15 @@ def alternative_for(name: str) -> Alternative:
         return _for_estimator(name)
     if issubclass(cls, Machine):
         return _for_machine(name)
+    if own := _in_current_folder(name):  # a function, too, can be a scenario's program
+        return own
+    if not isinstance(target, type):
+        return _for_non_protocol(name, "this is not a class")
     try:
-        process_class = resolve(name).cls
+        resolve(name)
     except FieldError as error:
-        return _for_non_protocol(name, error)
-    return _for_protocol(name, process_class)
+        return _for_non_protocol(name, error.hint)
+    return _for_protocol(name, target)
 
 
 def _for_estimator(name: str) -> Alternative:
@@ -164,24 +168,25 @@ def _for_machine(name: str) -> Alternative:
     return Alternative(reason, "raft", changes)
 
 
-def _for_non_protocol(name: str, error: FieldError) -> Alternative:
+def _for_non_protocol(name: str, reason: str) -> Alternative:
     """Point to a class of the same module that does stand for a scenario, if there is one."""
-    reason = f"this is not a protocol ({error.hint})" if error.hint else "this is not a protocol"
-    if not isinstance(import_object(name), type):
-        reason = "this is not a class"
     module, _ = module_of(name, "Class")
     for attribute, value in vars(module).items():
         if (scenario := fuzzing_scenario_of(value)) and value.__module__ == module.__name__:
             changes = {"protocol": f"{name.partition(':')[0]}:{attribute}"}
-            return Alternative(f"{reason}, but {attribute} can be fuzzed", scenario, changes)
+            return Alternative(f"{reason}; to fuzz {attribute} instead", scenario, changes)
     return Alternative(f"{reason}; to start a protocol, generate an example")
 
 
-def _for_protocol(name: str, cls: type) -> Alternative:
-    """Find a scenario file in the current folder, or else a bundled one for a base class."""
+def _in_current_folder(name: str) -> Alternative | None:
     for path, raw in _read_all(Path().glob("*.yaml")):
         if name in _protocols_by_path(raw).values():
             return Alternative("this protocol has a scenario of its own", str(path))
+    return None
+
+
+def _for_protocol(name: str, cls: type) -> Alternative:
+    """Find a bundled scenario for a base class. Without one, the user must write a scenario."""
     registered = {protocol.path: protocol.name for protocol in PROTOCOLS.values()}
     for base in cls.__mro__:
         bundled = registered.get(f"{base.__module__}:{base.__qualname__}")

@@ -33,6 +33,10 @@ _FREQUENT = 17
 _MAX_LOCAL = 4  # the participants that also update their own key
 _MAX_PARTICIPANTS_IN_0_9 = 6
 _STEADY_IN_0_9 = 8
+SAME_OPTIONS_NOTE = (
+    "all seeds have the same options. `splitbrain fuzz fuzz-two-phase-commit` also draws those, "
+    "such as `cooperative`, and checks more invariants"
+)
 
 
 def transaction_workload(scenario: Scenario, conditions: Conditions) -> list[Raw]:
@@ -69,10 +73,7 @@ def transaction_notes(scenario: Scenario) -> Iterator[str]:
             f"{pluralize(idle, 'node')} will stay idle. To use more, write a `workload`"
         )
     if scenario.nemesis is not None:
-        yield (
-            "all seeds have the same options. `splitbrain fuzz fuzz-two-phase-commit` also draws "
-            "those, such as `cooperative`, and checks more invariants"
-        )
+        yield SAME_OPTIONS_NOTE
 
 
 def _shards(scenario: Scenario) -> Sequence[NodeId]:

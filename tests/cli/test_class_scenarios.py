@@ -111,6 +111,10 @@ class Idle:
 
 class Helper:
     pass
+
+
+def invariant(state):
+    return True
 """
 ONE_SEED = ("--num-seeds", 1, "--workers", 1)
 
@@ -284,6 +288,7 @@ def test_hypothesis_draws_the_scenarios_of_the_class(ideas):
         ("Tickets", "Tickets"),
         ("LIMIT", "Gossip"),
         ("Helper", "Gossip"),
+        ("invariant", "Gossip"),
     ],
 )
 def test_error_for_another_class_shows_a_command_that_works(splitbrain, name, tested):

@@ -143,7 +143,7 @@ def command(
     or the nemesis never took effect, 3 if a run raised an error.
     """
     from splitbrain._api.campaigns import open_campaign
-    from splitbrain.report.assumptions import assumption_lines
+    from splitbrain.report.assumptions import campaign_assumption_lines
     from splitbrain.report.campaign import report
     from splitbrain.report.campaign_brief import brief_report
     from splitbrain.report.client_links import client_links
@@ -184,7 +184,7 @@ def command(
         more |= {"announce": note, "is_brief": not verbose}
     ended = run_seeds(campaign, chosen, folder, pool, stop=stop, quiet=quiet, **more)
     summary = folder.finish()
-    assumptions = assumption_lines(campaign.scenario, is_brief=not verbose)
+    assumptions = campaign_assumption_lines(campaign.scenario, summary, is_brief=not verbose)
     notes = [*client_links(campaign.scenario), *assumptions]
     if ended:
         folder.add_invariant_notes(summary)

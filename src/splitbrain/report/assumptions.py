@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import textwrap
 from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import replace
 from typing import Any
 
 from splitbrain.report.sanitize import one_line
@@ -24,6 +25,19 @@ def supposition_lines(supposition: str) -> Iterator[str]:
 def assumption_lines(scenario: Scenario, *, is_brief: bool = False) -> Iterator[str]:
     """Yield the lines for a short scenario, and none for another."""
     return completion_lines(scenario.completion, is_brief=is_brief)
+
+
+def campaign_assumption_lines(
+    scenario: Scenario, summary: Mapping[str, Any], *, is_brief: bool
+) -> Iterator[str]:
+    """Yield the `assumption_lines`, without a note for which the summary has a better one."""
+    completion = scenario.completion
+    if completion is not None and "unvaried" in summary:
+        from splitbrain.scenarios.completion.transactions import SAME_OPTIONS_NOTE
+
+        others = tuple(note for note in completion.notes if note != SAME_OPTIONS_NOTE)
+        completion = replace(completion, notes=others)
+    return completion_lines(completion, is_brief=is_brief)
 
 
 def completion_lines(completion: Completion | None, *, is_brief: bool = False) -> Iterator[str]:

@@ -8,6 +8,7 @@ and analyze it. ``evaluated`` counts the evaluations of each rule over all seeds
 never evaluated was not tested. ``started_in`` is the path from the campaign's folder to the
 directory in which it was started, and ``auto_nemesis`` has what ``nemesis: auto`` chose. If
 nothing generates faults, ``same_faults`` is the number of listed faults, which every seed had.
+If a subclass passed ``checks: auto``, ``unvaried`` says what else all seeds had in common.
 """
 
 from __future__ import annotations
@@ -26,6 +27,7 @@ from splitbrain.search.campaign.coverage import single_effects
 from splitbrain.search.campaign.scenario_edits import predicate_digests
 from splitbrain.search.campaign.tally import MAX_LISTED_SEEDS as MAX_LISTED_SEEDS
 from splitbrain.search.campaign.tally import Tally
+from splitbrain.search.campaign.unvaried import unvaried_note, unvaried_settings
 from splitbrain.sim.check.stats import mean, percentiles, student_interval, wilson_interval
 
 if TYPE_CHECKING:
@@ -79,6 +81,9 @@ def summarise(campaign: Campaign, rows: Iterable[Row]) -> dict[str, Any]:
     )
     notes += derived_bound_notes(campaign.scenario, violations)
     notes += fitting_notes(campaign.scenario)
+    if unvaried := unvaried_settings(campaign.scenario, summary):
+        summary["unvaried"] = unvaried
+        notes.append(unvaried_note(campaign.scenario, unvaried))
     if notes:
         summary["notes"] = [*summary.get("notes", ()), *notes]
     for name, condition in summary.get("situations", {}).items():
