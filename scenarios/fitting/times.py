@@ -7,7 +7,7 @@ from fractions import Fraction
 from typing import Any, NamedTuple
 
 from splitbrain.scenarios.process.class_defaults import ClassDefault
-from splitbrain.scenarios.reading.draw_syntax import NEEDS
+from splitbrain.scenarios.reading.draw_syntax import NEEDS, parse_draw
 from splitbrain.scenarios.reading.setting_paths import Raw
 from splitbrain.sim.units import format_duration, parse_duration
 from splitbrain.sim.validation import FieldError
@@ -76,9 +76,10 @@ def with_scaled_times(raw: Raw, factors: TimeFactors) -> Raw:
     def scale_entry(name: str, entry: Any) -> Any:
         if not (isinstance(entry, Mapping) and "one_of" in entry):
             return scale_setting(name, entry)
+        parsed = parse_draw({name: entry})[name]  # which gives aimed cases their shared settings
         alternatives = [
-            {path: scale_setting(path, value) for path, value in settings.items()}
-            for settings in entry["one_of"]
+            {path: scale_setting(path, value) for path, value in parsed[index].items()}
+            for index in range(len(parsed))
         ]
         return {"one_of": alternatives}
 

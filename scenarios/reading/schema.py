@@ -23,7 +23,7 @@ from splitbrain.scenarios.process.registry import PROTOCOLS
 from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS
 from splitbrain.scenarios.reading import key_descriptions as descriptions
 from splitbrain.scenarios.reading.detector_parameters import bare_names
-from splitbrain.scenarios.reading.draw_syntax import DEALING, WHEN_OFF
+from splitbrain.scenarios.reading.draw_syntax import AIMED_ENTRIES, DEALING, WHEN_OFF
 from splitbrain.scenarios.reading.graph_files import SUFFIXES
 from splitbrain.scenarios.reading.scalar_fields import MAX_NODES, NAME, NODE_ID
 from splitbrain.scenarios.reading.scenario import KEYS
@@ -202,9 +202,10 @@ def _draw() -> Schema:
     # A range such as "3..7" or "10ms..50ms".
     span = {**_STRING, "pattern": r"[0-9][\s\S]*\.\.[\s\S]*[0-9]"}
     group = _mapping({"one_of": _list({"type": "object"}, minItems=1)})
+    internal = (DEALING, WHEN_OFF, *AIMED_ENTRIES)
     return {
         "type": "object",
-        "properties": dict.fromkeys((DEALING, WHEN_OFF), _any({"type": "object"}, _NULL)),
+        "properties": dict.fromkeys(internal, _any({"type": "object"}, _NULL)),
         "additionalProperties": _any(_list(minItems=1), span, group, _NULL),
     }
 

@@ -11,7 +11,7 @@ from typing import Any
 from splitbrain.protocols.clients.messages import SESSION_EXPIRED
 from splitbrain.protocols.consensus.raft import quorum
 from splitbrain.protocols.consensus.raft.admin import TakeSnapshot, TransferLeadership
-from splitbrain.protocols.consensus.raft.membership import ChangeMembership
+from splitbrain.protocols.consensus.raft.membership import CHANGE_IN_PROGRESS, ChangeMembership
 from splitbrain.protocols.consensus.raft.replication import Replication
 from splitbrain.protocols.consensus.raft.state import LEADER
 
@@ -83,20 +83,61 @@ def _missing_backing(state: Any, leader: Any) -> str | None:
 
 def members_converged(state: Any) -> str | None:
     """All live members of the leader's configuration have its log and its state machine."""
-    servers = {node: one for node, one in state.items() if isinstance(one, Replication)}
-    leaders = [one for one in servers.values() if one.role is LEADER]
-    if not leaders:
+    if (leader := _latest_leader(state)) is None:
         return "no server leads"
-    leader = max(leaders, key=lambda one: one.current_term)
+    return next(filter(None, _differences(state, leader).values()), None)
+
+
+def majority_converged(state: Any) -> str | None:
+    """A majority of the voters has the leader's log and its state machine.
+
+    This replaces `members_converged` if a partition never heals.
+    """
+    if (leader := _latest_leader(state)) is None:
+        return "no server leads"
+    differences = _differences(state, leader)
+    agrees = {node: why is None for node, why in differences.items()}
+    if quorum.vote_result(leader.configuration, agrees) is quorum.VoteResult.WON:
+        return None
+    reasons = [f"no majority agrees with {leader.me}", *filter(None, differences.values())]
+    return "; ".join(reasons)
+
+
+def _latest_leader(state: Any) -> Any:
+    servers = (one for _, one in state.items() if isinstance(one, Replication))
+    leaders = [one for one in servers if one.role is LEADER]
+    return max(leaders, key=lambda one: one.current_term, default=None)
+
+
+def _can_commit(leader: Any) -> bool:
     # Without the `noop` option, a leader commits nothing until a client makes it append an entry.
-    can_commit = leader.options.noop or leader.last_term == leader.current_term
-    for node, one in servers.items():
-        if node not in leader.configuration:
+    return bool(leader.options.noop or leader.last_term == leader.current_term)
+
+
+def _differences(state: Any, leader: Any) -> dict[str, str | None]:
+    """Say for each live member how it differs from the leader, if it does."""
+    differences: dict[str, str | None] = {}
+    for node, one in state.items():
+        if not isinstance(one, Replication) or node not in leader.configuration:
             continue
         if not one.log_matches(leader.last_index, leader.last_term):
-            return f"{node} lacks entry {leader.last_index} of the leader {leader.me}"
-        if can_commit and one.machine != leader.machine:
-            return f"{node} has a different state machine than the leader {leader.me}"
+            differences[node] = f"{node} lacks entry {leader.last_index} of the leader {leader.me}"
+        elif _can_commit(leader) and one.machine != leader.machine:
+            differences[node] = f"{node} has a different state machine than the leader {leader.me}"
+        else:
+            differences[node] = None
+    return differences
+
+
+def changes_are_complete(state: Any) -> str | None:
+    """The leader has completed or abandoned every membership change, and so accepts another."""
+    leader = _latest_leader(state)
+    if leader is None or not _can_commit(leader):
+        return None
+    if leader.configuration.auto_leave:
+        return f"{leader.me} has not left the joint configuration {leader.configuration}"
+    if leader.reason_to_reject_change(ChangeMembership(())) == CHANGE_IN_PROGRESS:
+        return f"{leader.me} still rejects membership changes: {CHANGE_IN_PROGRESS}"
     return None
 
 

@@ -8,10 +8,12 @@ from splitbrain.protocols.client import fail, info, ok
 from splitbrain.protocols.clients.messages import SESSION_EXPIRED
 from splitbrain.protocols.consensus.multi_paxos import MultiPaxos, Value, Vote, votes_match_ballots
 from splitbrain.protocols.consensus.raft.admin import TakeSnapshot
-from splitbrain.protocols.consensus.raft.configuration import Configuration
+from splitbrain.protocols.consensus.raft.configuration import AddVoter, Configuration
 from splitbrain.protocols.consensus.raft.invariants import (
+    changes_are_complete,
     clients_are_served,
     leases_are_backed,
+    majority_converged,
     members_converged,
 )
 from splitbrain.protocols.consensus.raft.server import RaftServer
@@ -48,6 +50,24 @@ def test_without_a_noop_state_machines_may_differ_until_the_leader_appends():
     assert sent(hear(leader, "c1", put(2)), "c1") == []
     follower.log = leader.log
     assert "different state machine" in members_converged({"n1": leader, "n2": follower})
+
+
+def test_a_majority_must_have_the_leaders_log_and_state():
+    leader, follower = elected(server(1)), server(1, me="n2")
+    state = {"n1": leader, "n2": follower, "n3": server(1, me="n3")}
+    assert "n2 lacks entry 2" in majority_converged(state)
+    follower.log = leader.log
+    assert majority_converged(state) is None
+    assert "no majority" in majority_converged({"n1": leader})
+
+
+def test_a_change_is_complete_once_it_is_committed_and_its_joint_configuration_is_left():
+    leader = elected(server(1))
+    assert changes_are_complete({"n1": leader}) is None
+    leader.configurations = (*leader.configurations, (3, leader.configuration))
+    assert "still rejects" in changes_are_complete({"n1": leader})
+    leader.configuration = leader.configuration.enter_joint(True, (AddVoter("n4"),))
+    assert "has not left the joint" in changes_are_complete({"n1": leader})
 
 
 def test_only_an_expired_session_excuses_a_clients_last_operation():

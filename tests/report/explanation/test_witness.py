@@ -110,7 +110,13 @@ VIOLATIONS = {
         ("hunt-local-reads", 0, "mistake=answers-before-it-applies"),
     ),
     "writes-follow-reads": ("hunt-causal-reads", 0, "mistake=knows-its-own-writes-only"),
-    "one-leader-per-term": ("fuzz-raft", 12, "mistake=votes-twice", "checks=[one-leader-per-term]"),
+    "one-leader-per-term": (
+        "fuzz-raft",
+        12,
+        'release="1.0"',
+        "mistake=votes-twice",
+        "checks=[one-leader-per-term]",
+    ),
     "eventual-leader": ("hunt-omega", 1, "mistake=stays-with-its-choice"),
     **dict.fromkeys(
         ("atomic-commit", "atomic-transactions"),

@@ -54,6 +54,12 @@ def test_every_seed_keeps_the_default_of_the_class(cls, field, value):
     assert field not in scenario.for_seed(1).parameters
 
 
+def test_aimed_cases_keep_their_shared_settings_when_the_times_are_scaled():
+    draw = sb.load("fuzz-raft", protocol=own.SlowRaft).raw["draw"]
+    cases = [case for case in draw["bundled_lasting_faults"]["one_of"] if case]
+    assert {case["traffic.client.timeout"] for case in cases} == {"2s"}  # ten times 200 ms
+
+
 def test_an_override_wins_over_the_default_of_the_class():
     scenario = sb.load("fuzz-gossip", protocol=own.Pulling, parameters__mode="push-pull")
     assert {first_process(scenario, seed).mode for seed in range(6)} == {"push-pull"}
@@ -71,7 +77,7 @@ def test_release_1_0_replaces_the_default_of_the_class():
 
 def test_a_class_without_defaults_gets_the_bundled_scenario():
     fitted = sb.load("fuzz-raft", protocol=own.PlainRaft).raw
-    assert {**fitted, "protocol": "raft"} == sb.load("fuzz-raft").raw
+    assert {**fitted, "protocol": "raft"} == sb.load("fuzz-raft", protocol="raft").raw
 
 
 @pytest.mark.parametrize(

@@ -165,11 +165,12 @@ def test_fuzz_raft_draws_the_option_only_for_the_bundled_raft_of_this_release():
         scenario = load_scenario("fuzz-raft", changes)
         return [scenario.for_seed(seed).raw["parameters"] for seed in range(1, 9)]
 
-    current = drawn()
-    assert any("keep_alive" in one for one in current)
-    without = [{key: one[key] for key in one if key != "keep_alive"} for one in current]
-    assert drawn('release="0.7"') == without
-    assert drawn(f"protocol={__name__}:OwnFlag") == without
+    def without_option(seeds):
+        assert any("keep_alive" in one for one in seeds)
+        return [{key: one[key] for key in one if key != "keep_alive"} for one in seeds]
+
+    assert drawn('release="0.7"') == without_option(drawn('release="1.0"'))
+    assert drawn(f"protocol={__name__}:OwnFlag") == without_option(drawn())
 
 
 # -- messages that leave early --------------------------------------------------------------------
