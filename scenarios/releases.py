@@ -290,7 +290,7 @@ class Release(NamedTuple):
     def widens_search(self) -> bool:
         """Whether ``fuzz-*`` has its aimed cases and deals its draws.
 
-        It then also follows a subclass's defaults.
+        It then also follows a subclass's defaults, and gives a detector's subclass longer bounds.
         """
         return self >= (1, 1)
 

@@ -47,6 +47,7 @@ draw:
           - {at: 38s, every: 100ms, times: 4, node: {random: 1}, invoke: Get, with: {key: y}}
         checks: [{converged: {field: store}}, {linearizable: {model: kv}}]
         duration: 40s
+  bundled_dealing: {except: []}  # consecutive seeds try every value of each entry
 checks:
   - converged: {field: store}
 duration: 26s

@@ -48,6 +48,7 @@ draw:
         faults.0: {at: 6s, for: 1s, crash: n1, optional: true}
         checks.0.eventually-perfect.bound: 21s
         checks.1: {strong-accuracy: {detector: fixed}}
+  bundled_dealing: {except: []}  # consecutive seeds try every value of each entry
 checks:
   - eventually-perfect: {detector: fixed, bound: 30s}
   - eventual-strong-accuracy: {detector: fixed, bound: 13s}

@@ -133,6 +133,61 @@ draw:
         faults.3: {at: 40s, for: 3s, link: all, duplicate: 80%, duplicate_by: 27s}
         faults.5: {at: 61s, crash: n3}
         checks.7: {strong-completeness: {detector: fixed, bound: 3100ms}}
+  bundled_dealing: {except: []}  # consecutive seeds try every value of each entry
+  bundled_aimed_cases:  # applied last; scenarios/reading/aimed_cases.py explains them
+    one_of:
+      - {}
+      - {}
+      - {}
+      - {}
+      - {}
+      - {}
+      - {}
+      # n1's clock jumps after n2 has crashed, and before n1 suspects it.
+      - faults+: [{at: 6100ms, clock_step: n1, by: -1h, optional: true}]
+        needs: {checks.6.timely-detection.detector: deadline}
+      # The guard would take a jump forwards for a pause, and rightly postpone the suspicion.
+      - faults+: [{at: 6100ms, clock_step: n1, by: 1h, optional: true}]
+        needs: {checks.6.timely-detection.detector: deadline, parameters.max_local_pause: null}
+        checks.0.timely-detection.pause_guard: 0s
+        checks.1.timely-detection.pause_guard: 0s
+        checks.2.timely-detection.pause_guard: 0s
+        checks.3.timely-detection.pause_guard: 0s
+        checks.4.timely-detection.pause_guard: 0s
+        checks.5.timely-detection.pause_guard: 0s
+        checks.6.timely-detection.pause_guard: 0s
+      # An outage of at least 150 intervals, after which the estimators start afresh.
+      - faults+: [{at: 72s, for: 150s, partition: {isolate: n1}, optional: true}]
+        needs: {duration: 235s}
+        nemesis: null
+        nodes: 3
+  # The bounds above leave the bundled class 100 ms. A correct subclass may skip a heartbeat, or
+  # confirm a suspicion, so it gets one more interval. The loader skips this name for our classes.
+  bundled_subclass_slack:
+    one_of:
+      - lengthen:
+          checks.0.timely-detection.bound: 1s
+          checks.0.timely-detection.trust: 1s
+          checks.1.timely-detection.bound: 1s
+          checks.1.timely-detection.trust: 1s
+          checks.2.timely-detection.bound: 2s  # phi also learns the deviation of longer intervals
+          checks.2.timely-detection.trust: 1s
+          checks.3.timely-detection.bound: 1s
+          checks.3.timely-detection.trust: 2s  # it may need two heartbeats
+          checks.4.timely-detection.bound: 1s
+          checks.4.timely-detection.trust: 1s
+          checks.5.timely-detection.bound: 1s
+          checks.5.timely-detection.trust: 1s
+          checks.6.timely-detection.bound: 1s
+          checks.6.timely-detection.trust: 1s
+          checks.7.bound: 1s
+        parameters.detectors.capped.max_interval: 2200ms  # or it could ignore every interval
+        # With these margins, a skipped heartbeat causes no mistake. Phi's margin is learned.
+        parameters.detectors.deadline.acceptable_pause: 1300ms
+        parameters.detectors.nfd-e.alpha: 1200ms
+        parameters.detectors.nfd-s.delta: 1200ms
+        checks.2.timely-detection.max_mistake: 1100ms
+        checks.3.timely-detection.max_mistake: 2100ms
 checks:  # each bound includes the latency; a live node is heard within an interval
   - timely-detection: {detector: fixed, bound: 3100ms, trust: 1100ms}
   - timely-detection: {detector: deadline, bound: 2400ms, trust: 1100ms}

@@ -102,6 +102,7 @@ draw:
           - {at: 25s, for: 8s, hold: {from: all, to: {random: 1}}, both: false}
         checks.0: {always: {that: "splitbrain.protocols.membership.lifeguard:only_the_unwell_fail"}}
         duration: 55s
+  bundled_dealing: {except: []}  # consecutive seeds try every value of each entry
 checks:
   - eventually-perfect: {bound: 38s}
   - finally: {that: "splitbrain.protocols.membership.swim:all_agree"}

@@ -44,6 +44,7 @@ draw:
     - [{at: 0s, until: 2500ms, link: all, reorder: 20%, reorder_by: 500ms, optional: true}]
     - [{at: 0s, until: 2500ms, link: all, loss: 25%, optional: true}]
     - [{at: 0s, until: 2500ms, link: [c1, c2], duplicate: 20%, duplicate_by: 500ms, optional: true}]
+  bundled_dealing: {except: []}  # consecutive seeds try every value of each entry
 nemesis: auto
 time_scale: 150ms
 checks:

@@ -57,6 +57,30 @@ draw:
       - clocks: {n2: {offset: 2m, ppm: 200}, n3: {offset: -2m, ppm: -200}}
       - faults.3: {at: 40s, clock_step: {random: 1}, by: 1h, optional: true}
       - faults.3: {at: 40s, clock_step: {random: 1}, by: -1h, optional: true}
+  bundled_dealing: {except: []}  # consecutive seeds try every value of each entry
+  bundled_aimed_cases:  # applied last; scenarios/reading/aimed_cases.py explains them
+    one_of:
+      - {}
+      - {}
+      - {}
+      - {}
+      - {}
+      - {}
+      # n1's clock jumps after n2 has crashed, and before n1 suspects it.
+      - faults+: [{at: 6100ms, clock_step: n1, by: -1h, optional: true}]
+      # The guard would take a jump forwards for a pause, and rightly postpone the suspicion.
+      - faults+: [{at: 6100ms, clock_step: n1, by: 1h, optional: true}]
+        needs: {parameters.max_local_pause: null}
+        checks.0.timely-detection.pause_guard: 0s
+        checks.1.timely-detection.pause_guard: 0s
+  bundled_subclass_slack:  # as in fuzz-heartbeat
+    one_of:
+      - lengthen:
+          checks.0.timely-detection.bound: 2s
+          checks.0.timely-detection.trust: 1s
+          checks.1.timely-detection.bound: 1s
+          checks.1.timely-detection.trust: 1s
+        checks.0.timely-detection.max_mistake: 1100ms
 checks:  # each bound includes the latency; a live node is heard within an interval
   - timely-detection: {detector: phi, bound: 2800ms, trust: 1100ms, memory: 1h}
   - timely-detection: {detector: capped, bound: 4400ms, trust: 1100ms}

@@ -45,6 +45,7 @@ draw:
       - {clocks: {n1: {offset: 2m, ppm: 200}, n3: {offset: -2m, ppm: -200}}}
       - {faults.1: {at: 12s, clock_step: n1, by: 1h, optional: true}}
       - {faults.1: {at: 12s, clock_step: n1, by: -1h, optional: true}}
+  bundled_dealing: {except: []}  # consecutive seeds try every value of each entry
 checks:
   - timely-detection: {bound: 1750ms, trust: 950ms}
   - eventually-perfect: {bound: 9s}  # delayed messages may outlast their fault

@@ -76,6 +76,7 @@ draw:
           - {at: 30s, for: 16s, crash: n3}
         checks.0: {strong-accuracy: {bound: 16s}}
         duration: 67s
+  bundled_dealing: {except: []}  # consecutive seeds try every value of each entry
 checks:
   - eventually-perfect: {bound: 14s}
   - finally: {that: "splitbrain.protocols.membership.swim:all_agree"}

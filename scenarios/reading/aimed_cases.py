@@ -18,6 +18,7 @@ makes the case empty. A seed also runs without its case if that would make the s
 add a fault that the assumptions rule out.
 
 Beside ``one_of``, the key ``every_case`` may hold the settings and needs that the cases share.
+In a case, ``lengthen: {PATH: 1s}`` adds to a duration, whichever value the seed drew for it.
 """
 
 from __future__ import annotations
@@ -29,7 +30,7 @@ from typing import Any
 
 from splitbrain.protocols.assumptions import common_assumptions
 from splitbrain.scenarios.model import AUTO, Scenario
-from splitbrain.scenarios.reading.draw_syntax import APPENDS, NEEDS, Settings
+from splitbrain.scenarios.reading.draw_syntax import APPENDS, LENGTHEN, NEEDS, Settings
 from splitbrain.scenarios.reading.setting_paths import (
     Raw,
     overlap,
@@ -37,6 +38,7 @@ from splitbrain.scenarios.reading.setting_paths import (
     values_at,
     with_values,
 )
+from splitbrain.sim.units import format_duration, parse_duration
 from splitbrain.sim.validation import FieldError, Path
 
 
@@ -48,11 +50,13 @@ class AimedCase:
         needs: The settings without which the case does not apply.
         preferences: Its other settings.
         appended: The items to append, by the key of their list, such as ``faults``.
+        lengthened: What to add to durations, by path. Like a preference, each yields by itself.
     """
 
     needs: Settings
     preferences: Settings
     appended: Mapping[str, Sequence[Any]]
+    lengthened: Settings
 
     @classmethod
     def parse(cls, alternative: Settings) -> AimedCase:
@@ -60,13 +64,15 @@ class AimedCase:
         preferences = dict(alternative)
         needs = preferences.pop(NEEDS, {})
         appended = {APPENDS[key]: preferences.pop(key) for key in APPENDS if key in preferences}
-        return cls(needs, preferences, appended)
+        lengthened = preferences.pop(LENGTHEN, {})
+        return cls(needs, preferences, appended, lengthened)
 
     def to_value(self) -> Raw:
         """Serialize to an alternative, the inverse of `parse`."""
         appends = {key: self.appended[to] for key, to in APPENDS.items() if to in self.appended}
         needs = {NEEDS: dict(self.needs)} if self.needs else {}
-        return {**appends, **needs, **self.preferences}
+        lengthened = {LENGTHEN: dict(self.lengthened)} if self.lengthened else {}
+        return {**appends, **needs, **lengthened, **self.preferences}
 
     def apply(self, raw: Raw) -> tuple[Raw, list[str]]:
         """Return a scenario's data with this case, and the paths that it set or appended.
@@ -74,7 +80,11 @@ class AimedCase:
         Raises:
             FieldError: If a path does not exist in ``raw``.
         """
-        settings = {**self.preferences, **self.needs}
+        longer = {
+            path: format_duration(parse_duration(value) + parse_duration(self.lengthened[path]))
+            for path, value in values_at(raw, self.lengthened).items()
+        }
+        settings = {**longer, **self.preferences, **self.needs}
         changed, paths = with_values(raw, settings), list(settings)
         for key, items in self.appended.items():
             listed = changed.get(key) or []
@@ -129,8 +139,6 @@ class AimedCase:
                 that omits ``path`` leaves the setting as it is in ``raw``.
         """
         target = resolve_path(raw, path)
-        needed = overlapping(raw, self.needs, target)
-        preferred = overlapping(raw, self.preferences, target)
         # Whoever replaces a list wants nothing else in it, and whoever chooses the nemesis has
         # chosen the faults.
         appended = {key: items for key, items in self.appended.items() if target != (key,)}
@@ -140,18 +148,19 @@ class AimedCase:
             nemeses = (with_values(raw, one).get("nemesis") for one in values)
             if any(nemesis != AUTO for nemesis in nemeses):
                 return EMPTY
-        # A setting that contains the user's is set as a whole, so it has to go as a whole.
-        if needed:
+        if needed := overlapping(raw, self.needs, target):
             conditions = replace(self, needs={one: self.needs[one] for one in needed})
             if not all(conditions.is_met_by(with_values(raw, one)) for one in values):
                 return EMPTY
-        preferences = {
-            one: value for one, value in self.preferences.items() if one not in preferred
-        }
-        return AimedCase(self.needs, preferences, appended)
+        return AimedCase(
+            self.needs,
+            apart_from(raw, self.preferences, target),
+            appended,
+            apart_from(raw, self.lengthened, target),
+        )
 
 
-EMPTY = AimedCase({}, {}, {})
+EMPTY = AimedCase({}, {}, {}, {})
 
 
 def overlapping(raw: Mapping[str, Any], paths: Iterable[str], target: Path) -> list[str]:
@@ -167,3 +176,9 @@ def overlapping(raw: Mapping[str, Any], paths: Iterable[str], target: Path) -> l
         if overlap(resolved, target):
             found.append(path)
     return found
+
+
+def apart_from(raw: Mapping[str, Any], settings: Settings, target: Path) -> Raw:
+    """Return the ``settings`` that do not overlap the one at ``target``."""
+    decided = overlapping(raw, settings, target)
+    return {path: value for path, value in settings.items() if path not in decided}

@@ -22,9 +22,16 @@ Settings = Mapping[str, Any]
 """Values by dotted path, as for ``--set``."""
 
 # The bundled ``fuzz-*`` scenarios use these names. They are not offered to users.
-AIMED_ENTRIES = ("bundled_membership_cases", "bundled_lasting_faults", "bundled_aimed_cases")
+SUBCLASS_SLACK = "bundled_subclass_slack"
+AIMED_ENTRIES = (
+    "bundled_membership_cases",
+    "bundled_lasting_faults",
+    "bundled_aimed_cases",
+    SUBCLASS_SLACK,
+)
 """The entries whose alternatives are `aimed_cases`, in the order in which they are applied."""
 NEEDS = "needs"
+LENGTHEN = "lengthen"
 APPENDS = {"faults+": "faults", "workload+": "workload", "checks+": "checks"}
 """The keys by which an aimed case appends to a list, and the keys of those lists."""
 DEALING = "bundled_dealing"
@@ -164,7 +171,7 @@ def _with_shared_settings(entry: object) -> object:
 def _has_aimed_cases(dimension: Dimension) -> bool:
     if not (isinstance(dimension, Choices) and dimension.grouped):
         return False
-    types = {NEEDS: Mapping, **dict.fromkeys(APPENDS, list)}
+    types = {NEEDS: Mapping, LENGTHEN: Mapping, **dict.fromkeys(APPENDS, list)}
     return all(
         isinstance(value, types.get(key, object))
         for alternative in dimension.alternatives

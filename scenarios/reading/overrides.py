@@ -9,7 +9,7 @@ from copy import deepcopy
 from typing import Any
 
 from splitbrain.scenarios.process.parameter_types import given_twice
-from splitbrain.scenarios.reading.aimed_cases import AimedCase, overlapping
+from splitbrain.scenarios.reading.aimed_cases import AimedCase, apart_from
 from splitbrain.scenarios.reading.draw_syntax import (
     AIMED_ENTRIES,
     DEALING,
@@ -196,10 +196,8 @@ def _with_yielding_cases(raw: Raw, path: str, values: Sequence[Settings]) -> Raw
             remaining = [case.yielding_to(raw, path, values).to_value() for case in cases]
             raw = _with_entry(raw, name, {"one_of": remaining} if any(remaining) else None)
     if entries.get(WHEN_OFF):
-        target, kept = resolve_path(raw, path), {}
-        for name, settings in entries[WHEN_OFF].items():
-            decided = overlapping(raw, settings, target)
-            kept[name] = {one: value for one, value in settings.items() if one not in decided}
+        target = resolve_path(raw, path)
+        kept = {name: apart_from(raw, one, target) for name, one in entries[WHEN_OFF].items()}
         raw = _with_entry(raw, WHEN_OFF, kept)
     return raw
 

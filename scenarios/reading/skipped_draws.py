@@ -21,6 +21,7 @@ from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.factory import NotDurableError
 from splitbrain.scenarios.reading.draw_syntax import (
     AIMED_ENTRIES,
+    SUBCLASS_SLACK,
     Choices,
     Dimension,
     Settings,
@@ -44,6 +45,8 @@ def applicable_dimensions(scenario: Scenario) -> dict[str, Dimension]:
         del dimensions[_KEEP_ALIVE]
     if not scenario.release.widens_search:
         dimensions = {name: one for name, one in dimensions.items() if name not in AIMED_ENTRIES}
+    if _has_only_bundled_classes(scenario):
+        dimensions.pop(SUBCLASS_SLACK, None)
     if not scenario.release.replays_old_messages:
         dimensions.pop(_NO_FAULTS, None)
     disks = dimensions.get(_DISKS)
@@ -58,6 +61,10 @@ def applicable_dimensions(scenario: Scenario) -> dict[str, Dimension]:
     return dimensions
 
 
+def _has_only_bundled_classes(scenario: Scenario) -> bool:
+    return all(cls.__module__.startswith("splitbrain.") for cls in scenario.kinds.classes)
+
+
 def _draws_keep_alive(scenario: Scenario) -> bool:
     """Return whether the entry `_KEEP_ALIVE` applies.
 
@@ -65,12 +72,10 @@ def _draws_keep_alive(scenario: Scenario) -> bool:
     """
     from splitbrain.protocols.consensus.raft.keep_alive import KeepAlive, KeepAlives
 
-    classes = scenario.kinds.classes
-    is_bundled = all(cls.__module__.startswith("splitbrain.") for cls in classes)
-    if not (is_bundled and scenario.release.draws_keep_alive):
+    if not (_has_only_bundled_classes(scenario) and scenario.release.draws_keep_alive):
         return False
     needed = set(declared_fields(KeepAlive) or ())
-    senders = (cls for cls in classes if issubclass(cls, KeepAlives))
+    senders = (cls for cls in scenario.kinds.classes if issubclass(cls, KeepAlives))
     return all(needed.issubset(spec_of(cls).durable) for cls in senders)
 
 

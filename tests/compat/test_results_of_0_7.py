@@ -13,7 +13,7 @@ pytestmark = pytest.mark.slow
 
 @pytest.mark.parametrize(
     ("overrides", "end_us", "observations"),
-    [({"release": "0.7"}, 77_200_000, 199), ({"nemesis": None}, 72_000_000, 84)],
+    [({"release": "0.7"}, 77_200_000, 199), ({"nemesis": None, "release": "1.0"}, 72_000_000, 84)],
 )
 @pytest.mark.parametrize("read", [str, sb.load], ids=["by name", "loaded"])
 def test_fuzz_phi_accrual_keeps_its_events_and_passes(read, overrides, end_us, observations):

@@ -10,7 +10,8 @@ SEED_WITH_CRASH_AFTER_LONG_PARTITION = 700074
 
 
 def test_crash_after_a_long_partition_is_detected_before_the_run_ends():
-    assert sb.run("fuzz-phi-accrual", SEED_WITH_CRASH_AFTER_LONG_PARTITION, trace=False).passed
+    scenario = sb.load("fuzz-phi-accrual", release="1.0")  # in which the seed draws that
+    assert sb.run(scenario, SEED_WITH_CRASH_AFTER_LONG_PARTITION, trace=False).passed
 
 
 @pytest.mark.parametrize(

@@ -14,7 +14,7 @@ pytestmark = pytest.mark.moderate
     ("name", "seed"), [("fuzz-raft", 315), ("fuzz-2pc", 797), ("fuzz-2pc", 910396)]
 )
 def test_seed_that_exhausts_the_unguided_search_holds(name, seed):
-    assert sb.run(name, seed, trace=False).passed
+    assert sb.run(sb.load(name, release="1.0"), seed, trace=False).passed
 
 
 @pytest.mark.parametrize("snapshot_every", [0, 2])

@@ -26,17 +26,17 @@ pytestmark = pytest.mark.slow
 
 # Together, the seeds of a scenario draw every alternative of each of its lists and `one_of`s.
 SEEDS = {
-    "fuzz-anti-entropy": (7, 14, 60, 69, 93, 160, 171),
-    "fuzz-gossip-heartbeat": (59, 93, 95, 101, 150),
-    "fuzz-heartbeat": (5, 27, 33, 60, 93, 110, 158, 167, 174),
-    "fuzz-lifeguard": (40, 60, 89, 93, 102, 117, 138, 149, 158, 160, 167, 168, 174),
-    "fuzz-multi-paxos": (7, 47, 60, 69, 93, 95, 100, 167, 171),
-    "fuzz-phi-accrual": (10, 33, 89, 93),
-    "fuzz-ping-ack": (59, 77, 93, 117),
+    "fuzz-anti-entropy": (1, 2, 3, 4, 5, 6, 7),
+    "fuzz-gossip-heartbeat": (1, 2, 3, 4, 5, 6),
+    "fuzz-heartbeat": (2, 3, 7, 9, 10, 16, 18, 36, 46),
+    "fuzz-lifeguard": (1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13),
+    "fuzz-multi-paxos": (1, 2, 3, 4, 5, 6, 7, 8, 10),
+    "fuzz-phi-accrual": (1, 8, 20, 22),
+    "fuzz-ping-ack": (1, 2, 3, 4),
     "fuzz-raft": (9, 2, 7, 8, 10, 11, 19, 22, 62, 76, 89, 124, 145, 156),
-    "fuzz-rumor": (13, 23, 60, 89, 93, 101, 102, 139, 174, 189),
-    "fuzz-swim": (89, 93, 117, 138, 160, 162, 167, 174),
-    "fuzz-two-phase-commit": (12, 40, 60, 93, 138, 139),
+    "fuzz-rumor": (2, 3, 4, 6, 7, 8, 11, 25, 27, 28),
+    "fuzz-swim": (1, 2, 3, 4, 5, 6, 7, 8),
+    "fuzz-two-phase-commit": (2, 5, 12, 19, 20),
 }
 FILES = {name: read_raw(name) for name in groups()["hunts"] if name.startswith("fuzz-")}
 CASES = [(name, bug) for name, raw in FILES.items() for bug in seeded_bugs_for(raw["protocol"])]
@@ -58,7 +58,9 @@ def configurations(name, **keys):
 def configurations_with_bug(name, bug):
     """Return `configurations`, but reuse those of the correct protocol if possible, for speed."""
     raw = {**FILES[name], "mistake": bug}
-    if applicable_dimensions(read_scenario(raw)) != parse_draw(raw["draw"]):
+    if applicable_dimensions(read_scenario(raw)) != applicable_dimensions(
+        read_scenario(FILES[name])
+    ):
         return configurations(name, mistake=bug)
     return {
         seed: read_scenario({**correct.raw, "mistake": bug, "drawn": None})

@@ -7,7 +7,7 @@ import pytest
 import splitbrain as sb
 from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
 from splitbrain.scenarios.loader import ScenarioError, from_value, groups, read_raw, scenario_of
-from splitbrain.scenarios.reading.draw_syntax import AIMED_ENTRIES, parse_draw
+from splitbrain.scenarios.reading.draw_syntax import AIMED_ENTRIES, SUBCLASS_SLACK, parse_draw
 from splitbrain.scenarios.reading.drawn_configurations import validating_values_late
 from splitbrain.scenarios.reading.overrides import with_overrides
 from splitbrain.search.shrinking.configuration import ConfigurationShrinker
@@ -180,7 +180,7 @@ def test_every_bundled_case_applies_to_the_bundled_class(name):
     raw = read_raw(name)
     plain = {key: entry for key, entry in raw["draw"].items() if key not in AIMED_ENTRIES}
     entries = parse_draw(raw["draw"])
-    for entry in AIMED_ENTRIES:
+    for entry in (one for one in AIMED_ENTRIES if one != SUBCLASS_SLACK):
         for case in filter(None, entries[entry].alternatives if entry in entries else ()):
             with validating_values_late():
                 scenario = from_value({**raw, "draw": {**plain, entry: {"one_of": [case]}}})
