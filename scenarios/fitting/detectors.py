@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from copy import deepcopy
 from fractions import Fraction
 from math import ceil
 
@@ -15,7 +16,7 @@ from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.class_defaults import ClassDefault
 from splitbrain.scenarios.process.detectors import parse_detectors
 from splitbrain.scenarios.process.profiles import profile_of_kinds
-from splitbrain.scenarios.reading.draw_syntax import Choices, parse_draw
+from splitbrain.scenarios.reading.draw_syntax import NEEDS, Choices, parse_draw
 from splitbrain.scenarios.reading.overrides import with_overrides
 from splitbrain.scenarios.reading.scenario import read_scenario
 from splitbrain.scenarios.reading.setting_paths import Raw, with_values
@@ -69,12 +70,22 @@ def with_own_detectors(raw: Raw, default: ClassDefault) -> Raw:
     ]
     # Some estimators must know the interval, so no seed may draw another one.
     pins: Raw = {"draw.interval": None, f"parameters.{default.key}": None, "checks": []}
-    return {**with_overrides(raw, pins), "checks": checks}
+    return {**with_overrides(_without_needed_checks(raw), pins), "checks": checks}
+
+
+def _without_needed_checks(raw: Raw) -> Raw:
+    """Let the aimed cases outlive our checks, which they change only for our own estimators."""
+    raw = deepcopy(raw)
+    for case in raw["draw"].get("bundled_aimed_cases", {}).get("one_of", ()):
+        needs = case.get(NEEDS, {})
+        case[NEEDS] = {path: one for path, one in needs.items() if not path.startswith("checks.")}
+    return raw
 
 
 def with_own_pause_guard(raw: Raw, default: ClassDefault) -> Raw:
     """Demand that the guard notices the pauses that exceed the class's limit by an interval."""
-    raw = with_overrides(raw, {"draw.guard": None, f"parameters.{default.key}": None})
+    limit = None if default.value is None else format_duration(default.value)
+    raw = with_overrides(raw, {"draw.guard": None, f"parameters.{default.key}": limit})
     if default.value is None:
         return raw
     guard = format_duration(default.value + _heard_within_us(_without_faults(raw, [default.key])))

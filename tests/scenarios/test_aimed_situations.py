@@ -9,6 +9,7 @@ from splitbrain.protocols.commit.messages import Began, Counted, Decided, Voted
 from splitbrain.protocols.commit.transactions import split_by_shard
 from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
 from splitbrain.protocols.detectors.observations import Suspect
+from splitbrain.protocols.detectors.timeouts import FixedTimeout
 from splitbrain.protocols.seeded_bugs.detectors import PauseUnguarded
 from splitbrain.scenarios.loader import read_raw, scenario_of
 from splitbrain.scenarios.reading.drawn_configurations import validating_values_late
@@ -163,3 +164,29 @@ def test_subclass_that_skips_heartbeats_holds_only_with_the_slack():
 def test_slack_does_not_hide_a_brief_false_suspicion():
     scenario = detector_scenario(UsersPauseUnguarded)
     assert any(sb.run(scenario, seed, trace=False).verdict == "violated" for seed in range(1, 11))
+
+
+# -- a detector's subclass with defaults of its own -----------------------------------------------
+
+
+class Guarded(PushHeartbeat):
+    max_local_pause_us = 3 * sb.SECOND
+
+
+class Patient(PushHeartbeat):
+    detectors = (("patient", FixedTimeout(4 * sb.SECOND)),)
+
+
+def first_seeds(cls):
+    scenario = detector_scenario(cls)
+    return [scenario.for_seed(seed) for seed in range(1, 11)]
+
+
+def test_no_case_replaces_the_pause_guard_of_a_class():
+    guards_us = {one.maker()("n1").max_local_pause_us for one in first_seeds(Guarded)}
+    assert guards_us == {3 * sb.SECOND}
+
+
+def test_class_with_its_own_estimators_gets_the_clock_steps_too():
+    added = [one.drawn.get("faults.6", {}) for one in first_seeds(Patient)]
+    assert sum("clock_step" in fault for fault in added) == 2
