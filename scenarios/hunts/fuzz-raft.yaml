@@ -358,6 +358,8 @@ draw:
       - needs: {parameters.reads: lease, parameters.sticky_leader: true, faults.3.by: 1ms,
                 nemesis: null, duration: 9s}
         assumptions.crashes: recover
+        nodes: 5  # so that the others can elect a leader, even if some are dead or do not vote
+        parameters.voters: null
         parameters.check_quorum: false
         traffic.clients: 6
         traffic.think: 1ms..200ms
@@ -398,7 +400,8 @@ draw:
              does: delay, by: 60ms, times: all, optional: true}
           - {at: 400ms, every: 300ms, repeat: 8, for: 1ms, crash: n2, optional: true}
       # A deposed leader has the longest log, of entries that it could not commit, and stands again.
-      - needs: {nemesis: null, duration: 9s}
+      - needs: {workload.0.times: 1, workload.1.times: 1, workload.2.times: 1, workload.3.times: 1,
+                parameters.learners: [], parameters.voters: null, nemesis: null, duration: 9s}
         assumptions.crashes: recover
         nodes: 3
         parameters.check_quorum: false
