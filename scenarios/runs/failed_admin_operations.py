@@ -116,6 +116,21 @@ def optional_successes(
     return counts
 
 
+def attempted_operations(history: Iterable[OperationRecord]) -> set[str]:
+    """Return the types of administrative operation that had a call which could have succeeded.
+
+    A call at time 0 finds no leader and nothing applied, which is how ``fuzz-raft`` switches an
+    entry off. A change without ``changes`` can only leave a joint configuration that waits for it.
+    """
+    calls = [one.call for one in history if is_administrative(one) and one.invoked_us > 0]
+    has_waiting_change = any(not getattr(call, "auto_leave", True) for call in calls)
+    return {
+        kind_of(call)
+        for call in calls
+        if has_waiting_change or getattr(call, "changes", None) != ()
+    }
+
+
 def _succeeded(record: OperationRecord, observations: Iterable[Observation]) -> bool:
     kind = None if record.outcome is None else record.outcome.kind
     return kind == "ok" or (kind != "fail" and _took_effect(record, observations))

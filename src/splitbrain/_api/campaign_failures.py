@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import ExitStack, chdir, contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
@@ -27,10 +27,14 @@ from splitbrain.search.campaign.stored_failures import (
 
 @dataclass(frozen=True, slots=True)
 class CampaignFailures:
-    """A campaign's scenario, and its failing seeds by kind, the cheapest to shrink first."""
+    """A campaign's scenario, and its failing seeds by kind, the cheapest to shrink first.
+
+    ``needs`` has the drawn options that a stored campaign found each kind to need.
+    """
 
     scenario: Scenario
     seeds: Mapping[str, list[int]]
+    needs: Mapping[str, Any] = field(default_factory=dict)
 
     def select(self, kind: str | None, seed: int | None) -> dict[str, list[int]]:
         """Return the failures of ``kind`` and ``seed``, where given, or raise NoFailureError."""
@@ -82,7 +86,7 @@ def campaign_failures(
             stack.enter_context(chdir(stored.home))
         scenario = _load(stored, overrides)
         warn_of_changed_executables(stored.identity, scenario.raw)
-        yield CampaignFailures(scenario, stored.failures)
+        yield CampaignFailures(scenario, stored.failures, {} if overrides else stored.needs)
 
 
 def _load(stored: StoredCampaign, overrides: Mapping[str, Any]) -> Scenario:

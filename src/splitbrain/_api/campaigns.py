@@ -6,6 +6,7 @@ import re
 import sys
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from html import escape
 from pathlib import Path
 from typing import Any
 
@@ -25,6 +26,7 @@ from splitbrain._api.loading import assignments, dotted, load_with, without_clas
 from splitbrain._api.multi_run_results import BatchResult
 from splitbrain.report.campaign import MAX_EXPLAINED_KINDS
 from splitbrain.report.explanation.model import Explanation
+from splitbrain.report.needed_options import needs_lines
 from splitbrain.scenarios.checks.violation_kinds import SeedsByKind, current_kind
 from splitbrain.scenarios.loader import ScenarioLike, find
 from splitbrain.scenarios.model import Scenario
@@ -125,9 +127,14 @@ class CampaignResult(BatchResult):
         """Return an iterator that runs each failing seed again, with a trace."""
         return map(self.run, self.failing_seeds)
 
+    def __repr__(self) -> str:
+        return "\n".join([super().__repr__(), *needs_lines(self.summary.get("failures", ()))])
+
     def _repr_html_(self) -> str:
         shown = [*self.explanations.items()][:MAX_EXPLAINED_KINDS]
-        return super()._repr_html_() + "".join(
+        needs = "\n".join(needs_lines(self.summary["failures"]))
+        overview = super()._repr_html_() + (f"<pre>{escape(needs)}</pre>" if needs else "")
+        return overview + "".join(
             render_key_value_table({"failure": kind, "seed": self.failures[kind][0]})
             + why._repr_html_()
             for kind, why in shown
@@ -270,8 +277,10 @@ def _run_and_explain(
         )
     finally:
         summary = folder.finish()  # an interrupted campaign also stores its summary
+    folder.add_control(summary)
     folder.add_invariant_notes(summary)
     folder.add_explanations(summary, seed_s or 0)
+    folder.add_needs(summary, seed_s or 0)
     return summary, complete
 
 

@@ -9,6 +9,7 @@ from typing import Any
 
 from splitbrain._api.verdicts import CheckedResult
 from splitbrain._user_warnings import warn_user
+from splitbrain.search.campaign.drawn_operations import CONTROL_KEY
 from splitbrain.search.campaign.sweep_metrics import choose_shown
 from splitbrain.search.campaign.sweep_table import points
 from splitbrain.search.campaign.tally import Tally
@@ -54,7 +55,7 @@ class BatchResult(CheckedResult):
         sometimes leave a run with nothing to check. Such runs are tolerated if they are at most a
         quarter of all runs.
         """
-        return Tally(self.rows).verdict()
+        return Tally(self.rows, self.summary.get(CONTROL_KEY)).verdict()
 
     @property
     def warnings(self) -> tuple[Mapping[str, Any], ...]:

@@ -187,8 +187,10 @@ def command(
     assumptions = campaign_assumption_lines(campaign.scenario, summary, is_brief=not verbose)
     notes = [*client_links(campaign.scenario), *assumptions]
     if ended:
+        folder.add_control(summary)
         folder.add_invariant_notes(summary)
         folder.add_explanations(summary, more["seed_s"])
+        folder.add_needs(summary, more["seed_s"])
     brief = brief_report(summary, path, notes, metrics=not no_metrics)
     lines = report(summary, path, notes) if verbose else brief
     completion = campaign.scenario.completion

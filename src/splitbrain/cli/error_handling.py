@@ -48,12 +48,13 @@ class RunStopped(Exception):
     """Raised when an exception, available as ``__cause__``, aborts a run.
 
     ``what`` describes the run, and ``again`` is a shell command that repeats it. ``run`` is the
-    run up to the exception, if there is one to store.
+    run up to the exception, if there is one to store. ``advice`` has lines that end the report.
     """
 
     def __init__(self, what: str, again: str) -> None:
         self.what, self.again = what, again
         self.run: RunResult | None = None
+        self.advice: list[str] = []
         super().__init__(what)
 
 
@@ -299,6 +300,8 @@ def _report_run_error(error: RunStopped, *, show: bool) -> int:
     if not has_exited:
         again = shell.with_variable("SPLITBRAIN_TRACEBACK", "1", error.again)
         echo(f"  To see the traceback: {again}", err=True)
+    if error.advice:
+        echo("\n".join(["", *error.advice]), err=True)
     _traceback(cause, show=show)
     return INTERNAL
 

@@ -14,6 +14,7 @@ from splitbrain.cli.common import note, print_json, print_report
 from splitbrain.cli.error_handling import close_quietly
 from splitbrain.report import run_brief, run_summary
 from splitbrain.report.explanation import explain, without_reruns
+from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.result import RunResult
 
 
@@ -62,6 +63,16 @@ class FailedRun:
         except KeyboardInterrupt:
             # The original has the position and the result of a rerun, which are not this run's.
             raise KeyboardInterrupt from None
+
+    def find_needs(self, scenario: Scenario) -> dict[str, Any]:
+        """Return the JSON key ``needs`` if the failure needs options that ``scenario`` draws."""
+        from splitbrain.search.needed_options import needs_of_seed
+
+        explanation = explain(self._run)
+        if explanation is None or self._run.on != "simulator" or self._run.nondeterminism:
+            return {}
+        needs = needs_of_seed(scenario, self._run.seed, explanation.kind, explanation.check)
+        return {"needs": needs} if needs else {}
 
     def print_after_interrupt(self, *, as_json: bool, verbose: bool) -> None:
         """Finish the output with what was known before the reruns."""

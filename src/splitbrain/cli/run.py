@@ -253,6 +253,7 @@ def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
         early_painter,
         plot_in_background,
     )
+    from splitbrain.report.needed_options import needs_lines
     from splitbrain.report.run_brief import brief_report, next_commands
     from splitbrain.report.run_summary import last_lines, location_lines, report, speed
     from splitbrain.scenarios.checks.violation_kinds import failures
@@ -276,8 +277,10 @@ def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
             _raise_if_stopped(run, scenario, settings)
         except RunStopped as stopped:
             stored = store_stopped(stopped, folder, settings)
+            needs = failed.find_needs(scenario) if failed else {}
+            stopped.advice = [*needs_lines([needs])]
             if settings.as_json:
-                _print_error_as_json(scenario, seeds[0], stopped.__cause__, stored)
+                _print_error_as_json(scenario, seeds[0], stopped.__cause__, stored, needs)
             raise
         except KeyboardInterrupt as interrupt:
             _store_interrupted(interrupt, settings.out, settings)
@@ -292,7 +295,10 @@ def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
                 plotting = plot_in_background(run, remarks=not settings.quiet, painter=painter)
                 wait_for_figures = meanwhile.enter_context(plotting)
             result = store_run(run, folder, view=not settings.no_trace)
+        needs = failed.find_needs(scenario) if failed else {}
         if not settings.as_json:
+            if needs:
+                _print_footer(["", *needs_lines([needs])])
             _print_footer(location_lines(result) if verbose else next_commands(result, run))
             _suggest_missing_sections(run)
         if settings.plot is not None:
@@ -301,7 +307,7 @@ def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
         elif default_plots and (drawn := wait_for_figures()):
             add_figures(result, drawn)
     if settings.as_json:
-        print_json(result)
+        print_json(result | needs)
     elif verbose:
         _print_footer(last_lines(result))
     elif plots := result["artifacts"]["figures"]:
@@ -329,14 +335,18 @@ def _report_verdict_and_rerun(run: RunResult, folder: Path, settings: Settings) 
 
 
 def _print_error_as_json(
-    scenario: Scenario, seed: int, error: BaseException | None, stored: dict[str, Any] | None
+    scenario: Scenario,
+    seed: int,
+    error: BaseException | None,
+    stored: dict[str, Any] | None,
+    needs: dict[str, Any],
 ) -> None:
     """Print the explanation of an exception, if it has one, and where its run is stored."""
     from splitbrain.scenarios.runs.result import SCHEMA
 
     if (explanation := getattr(error, "explanation", None)) is not None:
         run = {"schema": SCHEMA, "scenario": scenario.name, "seed": seed, "verdict": "error"}
-        run |= {"why": str(error), "explanation": explanation.to_json()}
+        run |= {"why": str(error), "explanation": explanation.to_json(), **needs}
         print_json(run | ({"artifacts": stored["artifacts"]} if stored else {}))
 
 
@@ -456,6 +466,7 @@ def _run_each(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
     first_error = next(iter(stopped.values()), None)
     if first_error is not None and not results:
         raise first_error
+    tally.run_control(scenario)
     totals = tally.to_json(stopped_early=timed_out)
     if totals["verdict"] == "ok" and (unchecked := [*unchecked_log_notes(scenario)]):
         totals["notes"] = [*totals.get("notes", ()), *unchecked]

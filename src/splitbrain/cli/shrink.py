@@ -45,6 +45,7 @@ from splitbrain.report.table import coloured, table
 if TYPE_CHECKING:
     from splitbrain._api.shrinking import ShrinkResult
     from splitbrain.scenarios.model import Scenario
+    from splitbrain.search.needed_options import Needs
     from splitbrain.search.shrinking.candidates import Case
     from splitbrain.sim.faults.plan import Plan
 
@@ -123,6 +124,7 @@ def command(
     from splitbrain._api.failing_runs import RunInputs, guarded_imports
     from splitbrain._api.shrinking import minimize
     from splitbrain.search.campaign.stored_failures import is_campaign_folder
+    from splitbrain.search.needed_options import needs_of_seed
 
     progress = _Progress(quiet or as_json)
     options: dict[str, Any] = {"seeds": other_seeds, "runs": runs, "seconds": time_s}
@@ -136,12 +138,16 @@ def command(
         with guarded_imports(run, trust=trust, announce=announce_file):
             scenario, plan, seed, folder = resolve_run_argument(run, seed, changes, "minimal", out)
             result = minimize(RunInputs(scenario, plan, seed), kind, folder, **options)
+            needs = None
+            if plan is None and (why := result.explanation) is not None:
+                first = result.seed if result.original_seed is None else result.original_seed
+                needs = needs_of_seed(scenario, first, why.kind, why.check)
     except KeyboardInterrupt as error:
         for text in getattr(error, "__notes__", ()):
             note(f"\n{text}")
         raise
     progress.end()
-    _print(result, as_json, verbose)
+    _print(result, needs, as_json, verbose)
 
 
 def _shrink_campaign(
@@ -172,9 +178,9 @@ def _shrink_campaign(
                 skipped.append({"kind": name, "why": result})
                 note(f"not shrunk: {one_line(name)}: {result}")
                 continue
-            shrunk.append(_data(result))
+            shrunk.append(_data(result, found.needs.get(name)))
             if not as_json:
-                _print(result, as_json, verbose)
+                _print(result, found.needs.get(name), as_json, verbose)
                 print_text()
     if as_json:
         data = {"schema": CAMPAIGN_SCHEMA, "campaign": folder, "folder": str(out)}
@@ -187,19 +193,22 @@ def _shrink_campaign(
         print_text(f"test all: python -m pytest --import-mode=importlib {shell.quote(str(out))}")
 
 
-def _print(result: ShrinkResult, as_json: bool, verbose: bool) -> None:
+def _print(result: ShrinkResult, needs: Needs | None, as_json: bool, verbose: bool) -> None:
     from splitbrain.report.assumptions import supposition_lines
+    from splitbrain.report.needed_options import needs_lines
     from splitbrain.search.shrinking.output import import_paths
 
     report = _full_report if verbose else _brief_report
     commands = _next_commands(result, import_paths(result.raw, Path()))
     lines = chain(supposition_lines(result.supposition), report(result), commands)
-    print_result(as_json, _data(result), lines)
+    if needs is not None:
+        lines = chain(lines, [""], needs_lines([{"needs": needs}]))
+    print_result(as_json, _data(result, needs), lines)
     if not (result.complete or as_json):
         note(f"budget exhausted ({result.stopped_by}); repeat with a larger --runs or --time")
 
 
-def _data(result: ShrinkResult) -> dict[str, Any]:
+def _data(result: ShrinkResult, needs: Needs | None) -> dict[str, Any]:
     return {
         "schema": SCHEMA,
         "kind": result.kind,
@@ -214,6 +223,7 @@ def _data(result: ShrinkResult) -> dict[str, Any]:
         **({"supposition": result.supposition} if result.supposition else {}),
         "story": result.story,
         "explanation": result.explanation and result.explanation.to_json(),
+        **({"needs": needs} if needs else {}),
         "files": result.files,
     }
 

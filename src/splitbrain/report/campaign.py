@@ -11,6 +11,7 @@ from splitbrain._runtime.text import join_with_and, pluralize
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.many_runs import evidence_lines
 from splitbrain.report.metric_labels import label_with_unit
+from splitbrain.report.needed_options import needs_lines
 from splitbrain.report.number_format import percent, statistic, unit_of
 from splitbrain.report.table import coloured, table
 from splitbrain.scenarios.checks.own_liveness import NO_PERMANENT_CRASH
@@ -41,6 +42,8 @@ def report(summary: Mapping[str, Any], folder: Path, notes: Iterable[str] = ()) 
     for kind in summary["failures"]:
         yield ""
         yield from _failure_lines(kind, is_explained=kind in explained[:MAX_EXPLAINED_KINDS])
+    if needs := [*needs_lines(summary["failures"])]:
+        yield from ("", *needs)
     for reason in summary["unknown"]:
         yield ""
         yield f"{coloured('unknown')}: {format_seeds(reason, 3)}: {reason['why']}"

@@ -19,6 +19,7 @@ from splitbrain.report.campaign import (
 from splitbrain.report.explanation.brief import WIDTH, counterexample_lines, first_few, wrapped
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.many_runs import note_lines, warning_lines
+from splitbrain.report.needed_options import needs_lines
 from splitbrain.report.run_summary import VERDICT_LABELS, without_module
 from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import coloured
@@ -62,6 +63,7 @@ def brief_report(
         yield from _counterexample(failures[0])
         yield ""
         yield from _failure_kinds(failures)
+        yield from needs_lines(failures)
     else:
         yield from _verdict(summary)
         yield from wrapped(_activity(summary), "  ")

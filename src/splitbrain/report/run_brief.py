@@ -30,6 +30,7 @@ from splitbrain.scenarios.checks.failure_detectors import describe_unmonitored
 from splitbrain.scenarios.checks.histories import operations_of
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.checks.violation_kinds import failures
+from splitbrain.scenarios.drawn_options import describe_drawn_options
 from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain.scenarios.recovery_notes import is_recovery_untested
 from splitbrain.sim.check.evidence import untested_required_rules
@@ -74,7 +75,12 @@ def up_to_verdict(run: RunResult) -> Iterator[str]:
     yield from wrapped(f"{_heading(scenario)} ({size})")
     if scenario.drawn:
         drawn = one_line(f"drawn: {format_settings(scenario.drawn)}")
-        yield drawn if len(drawn) <= WIDTH else truncate(drawn, WIDTH - len(_MORE)) + _MORE
+        if len(drawn) > WIDTH:
+            in_words = describe_drawn_options(scenario)
+            drawn = (
+                truncate(f"drawn: {in_words}" if in_words else drawn, WIDTH - len(_MORE)) + _MORE
+            )
+        yield drawn
     yield from run_summary.description_lines(run)
     if lines := [*timeline(run).lines()]:
         yield from ("", *lines)

@@ -27,10 +27,11 @@ from splitbrain.search.campaign.definition import Campaign
 from splitbrain.search.campaign.errors import CampaignError, check_empty, refuse_other_version
 from splitbrain.search.campaign.explanations import explain_failures
 from splitbrain.search.campaign.invariant_trials import MIN_RUNS, InvariantTrials
-from splitbrain.search.campaign.seed_rows import WORKER_DIED
+from splitbrain.search.campaign.seed_rows import NOT_RERUN, WORKER_DIED
 from splitbrain.search.campaign.stored_inputs import StoredInputs
 from splitbrain.search.campaign.summary import summarise, summary_warning
 from splitbrain.search.campaign.tally import FAILING_VERDICTS
+from splitbrain.search.needed_options import needs_of_failures
 from splitbrain.sim.campaign.result_store import Row, Rows, decode_row, encode_row
 from splitbrain.sim.cluster.recorder import write_bytes_atomically
 
@@ -216,6 +217,13 @@ class Folder:
         self._write_summary(summary)
         return summary
 
+    def add_control(self, summary: dict[str, Any]) -> None:
+        """Revise the result of `finish`, if the bundled class may excuse a failing operation."""
+        if summary["verdict"] == "unknown":
+            rows = map(decode_row, self._sorted_lines())
+            summary |= summarise(self._campaign, rows, with_control=True)
+            self._write_summary(summary)
+
     def add_invariant_notes(self, summary: dict[str, Any]) -> None:
         """Note the invariants that cannot fail in the result of `finish`, if it is a pass."""
         if summary["verdict"] != "ok":
@@ -246,6 +254,20 @@ class Folder:
                         "look for state that survives from run to run, or unseeded randomness"
                     )
                     summary["warnings"].insert(0, summary_warning(text, failure["seeds"][:1]))
+            self._write_summary(summary)
+
+    def add_needs(self, summary: dict[str, Any], limit_s: float) -> None:
+        """Say in the result of `finish` which drawn options each kind of failure ``needs``."""
+        kinds = [
+            failure["kind"]
+            for failure in summary["failures"]
+            if failure["kind"] not in NOT_RERUN and failure.get("repeats", True)
+        ]
+        rows = map(self.row, sorted(self._lines))
+        if found := needs_of_failures(self._campaign.scenario, kinds, rows, limit_s):
+            for failure in summary["failures"]:
+                if failure["kind"] in found:
+                    failure["needs"] = found[failure["kind"]]
             self._write_summary(summary)
 
     def _write_summary(self, summary: Mapping[str, Any]) -> None:

@@ -31,6 +31,7 @@ class StoredCampaign:
         home: The campaign's working directory, if the scenario file is still there.
         scenario_file: That file, relative to ``home``.
         identity: The inputs that determined its results.
+        needs: The drawn options that each kind of failure needs, as the summary has them.
     """
 
     raw: Mapping[str, Any]
@@ -39,6 +40,7 @@ class StoredCampaign:
     home: Path | None
     scenario_file: str
     identity: Mapping[str, Any] = field(default_factory=dict)
+    needs: Mapping[str, Any] = field(default_factory=dict)
 
 
 def is_campaign_folder(source: object) -> bool:
@@ -60,12 +62,13 @@ def read_campaign(folder: Path) -> StoredCampaign:
             f"{folder}: {IDENTITY} or {SEEDS} is damaged; run the campaign again"
         ) from None
     pin_hash_seed(identity.get("hash_seed"))
-    home, file = None, ""
+    home, file, needs = None, "", {}
     with suppress(OSError, ValueError, LookupError, TypeError):  # a killed campaign has no summary
         summary = json.loads((folder / SUMMARY).read_bytes())
         file = shlex.split(summary["command"])[0]
         home = working_directory(folder, summary, file)
-    return StoredCampaign(raw, len(lines), failures, home, file, identity)
+        needs = {one["kind"]: one["needs"] for one in summary["failures"] if "needs" in one}
+    return StoredCampaign(raw, len(lines), failures, home, file, identity, needs)
 
 
 def seeds_by_kind(rows: Iterable[Row]) -> dict[str, list[int]]:

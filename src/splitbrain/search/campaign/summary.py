@@ -24,6 +24,7 @@ from splitbrain.scenarios.runs.derived_bound_notes import derived_bound_notes
 from splitbrain.scenarios.runs.fitting_record import fitting_notes
 from splitbrain.scenarios.runs.unchecked_logs import unchecked_log_notes
 from splitbrain.search.campaign.coverage import single_effects
+from splitbrain.search.campaign.drawn_operations import CONTROL_KEY
 from splitbrain.search.campaign.scenario_edits import predicate_digests
 from splitbrain.search.campaign.tally import MAX_LISTED_SEEDS as MAX_LISTED_SEEDS
 from splitbrain.search.campaign.tally import Tally
@@ -41,14 +42,20 @@ _PERCENTS = (0, 5, 50, 95, 100)
 _NAMES = ("min", "p5", "p50", "p95", "max")
 
 
-def summarise(campaign: Campaign, rows: Iterable[Row]) -> dict[str, Any]:
-    """Build the campaign summary as plain data. ``rows`` must be sorted by seed."""
+def summarise(
+    campaign: Campaign, rows: Iterable[Row], *, with_control: bool = False
+) -> dict[str, Any]:
+    """Build the campaign summary as plain data. ``rows`` must be sorted by seed.
+
+    ``with_control`` allows runs of the bundled class, for operations that never succeeded.
+    """
     totals, tally = _Totals(), Tally()
     has_drawn_crash_stop = False
     for row in rows:
         totals.add(row)
         tally.add(row)
         has_drawn_crash_stop |= _draws_crash_stop(row)
+    control = tally.run_control(campaign.scenario) if with_control else {}
     auto = campaign.auto_nemesis  # it describes the scenario before a seed draws its settings
     if auto and has_drawn_crash_stop:
         auto.pop("no_permanent_crash", None)
@@ -66,6 +73,7 @@ def summarise(campaign: Campaign, rows: Iterable[Row]) -> dict[str, Any]:
         **({"predicates": code} if (code := predicate_digests(campaign.scenario)) else {}),
         "seeds": {"done": len(done), "which": ranges(done), **deferred},
         **tally.to_json(),
+        **({CONTROL_KEY: control} if control else {}),
         "failing": _share(bad, len(done)),
         "failures": _kinds(totals.failures, len(done), campaign.command),
         "metrics": {path: _distribution(found) for path, found in totals.metrics.items()},

@@ -68,6 +68,8 @@ ROW_FIELDS = (
         "spans_crash",
         "reads_back",
         "optional_operations",
+        "drawn_operations",
+        "is_bundled_class",
         "warnings",
     ),
 )

@@ -1,0 +1,57 @@
+"""Says which drawn options a failure needs, and how to switch off those that a class lacks."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
+
+from splitbrain._runtime import shell
+from splitbrain._runtime.text import join_with_and, pluralize
+from splitbrain.report.explanation.brief import wrapped
+from splitbrain.report.sanitize import one_line
+
+Failure = Mapping[str, Any]
+"""An entry of a campaign's ``failures``: its ``kind``, and perhaps what it ``needs``."""
+_MAX_FINDINGS = 3
+
+
+def needs_lines(failures: Sequence[Failure]) -> Iterator[str]:
+    """Yield what the failures need, and then the settings that switch each option off."""
+    by_finding: dict[str, list[Failure]] = {}
+    for failure in failures:
+        if "needs" in failure:
+            by_finding.setdefault(_finding(failure["needs"]), []).append(failure)
+    for finding, alike in [*by_finding.items()][:_MAX_FINDINGS]:
+        yield from wrapped(f"{_subject(alike, len(failures))} {finding}.")
+    yield from _offers([failure["needs"] for failure in failures if "needs" in failure])
+
+
+def _subject(alike: Sequence[Failure], n_kinds: int) -> str:
+    if len(alike) == n_kinds:
+        return "The failure" if n_kinds == 1 else "Each failure"
+    first = f'The failure "{alike[0]["kind"]}"'
+    return first if len(alike) == 1 else f"{first}, like {pluralize(len(alike) - 1, 'other')},"
+
+
+def _finding(needs: Mapping[str, Any]) -> str:
+    clauses = []
+    for evidence, verb in (("strong", "needs"), ("weak", "probably needs")):
+        words = {one["option"]: None for one in needs["options"] if one["evidence"] == evidence}
+        if words:
+            listed = ", or else ".join(words) if needs.get("any") else join_with_and([*words])
+            clauses.append(f"{verb} {listed}")
+    return ", and ".join(clauses)
+
+
+def _offers(all_needs: Sequence[Mapping[str, Any]]) -> Iterator[str]:
+    """Yield at most one offer for each setting, so that all of them can be pasted together."""
+    offered: set[str] = set()
+    # A failure that needs several options also ends without another of them, so it comes last.
+    for needs in sorted(all_needs, key=lambda one: 1 if one.get("any") else len(one["options"])):
+        for option in needs["options"]:
+            paths = {setting.partition("=")[0] for setting in option.get("off", ())}
+            if paths and offered.isdisjoint(paths):
+                offered |= paths
+                flags = shell.join(word for one in option["off"] for word in ("--set", one))
+                condition = f"If {needs['class']} does not support {option['option']}"
+                yield one_line(f"{condition}, fuzz it with {flags}")

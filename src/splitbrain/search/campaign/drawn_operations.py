@@ -1,0 +1,148 @@
+"""Decides what it means that an operation of a bundled ``fuzz-*`` succeeded in no seed.
+
+Suppose that no joint membership change succeeds in forty seeds of ``fuzz-raft``. The class under
+test may refuse them all, or our own faults may have left no room for one. So we run the bundled
+class in the seeds that called the operation, as a *control*. The campaign is inconclusive only if
+the operation succeeds there, and otherwise gets a note.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from contextlib import suppress
+from dataclasses import replace
+from functools import cache
+from typing import TYPE_CHECKING
+
+from splitbrain.scenarios.bundled_control import as_bundled
+from splitbrain.scenarios.changed_settings import bundled_original
+from splitbrain.scenarios.recovery_probe import silence
+from splitbrain.scenarios.runner import run_scenario
+from splitbrain.scenarios.runs.failed_admin_operations import (
+    attempted_operations,
+    optional_operations,
+    optional_successes,
+)
+
+if TYPE_CHECKING:
+    from splitbrain.scenarios.model import Scenario
+    from splitbrain.scenarios.runs.result import RunResult
+    from splitbrain.sim.campaign.result_store import Row
+
+CONTROL_KEY = "bundled_class_succeeds"
+"""The key of a campaign's summary that has the result of `run_control`."""
+_MAX_CONTROL_SEEDS = 100  # for each operation
+# One more random draw gives a correct subclass other schedules, so a single success of the control
+# may be luck. Whatever an operation's rate, the chance that it succeeds in four seeds for one of
+# two equally good classes, and in none for the other, is at most about 1 %.
+_CONVINCING_SEEDS = 4
+
+
+def drawn_operation_fields(run: RunResult) -> Row:
+    """Return the fields of a run's row that say which of our own operations it attempted.
+
+    They are empty unless the run has optional operations from a bundled ``fuzz-*``.
+    """
+    scenario = run.scenario
+    optional = optional_operations(scenario)
+    original = bundled_original(scenario.raw) if optional else None
+    if original is None or original.draw is None:
+        return {}
+    # A draw may change an entry's arguments, but only the user changes what it invokes.
+    pairs = zip(scenario.workload, original.workload, strict=False)
+    our_entries = tuple(item for item, ours in pairs if item.invoke == ours.invoke)
+    ours = optional_operations(replace(scenario, workload=our_entries))
+    attempted = attempted_operations(run.history)
+    return {
+        "drawn_operations": {name: name in attempted for name in optional if name in ours},
+        "is_bundled_class": scenario.kinds.classes == original.kinds.classes,
+    }
+
+
+class OptionalOperations:
+    """Totals over the optional operations of many runs.
+
+    Attributes:
+        control: For some drawn operations, whether they succeed for the bundled class.
+    """
+
+    def __init__(self, control: Mapping[str, bool]) -> None:
+        self.control = control
+        self._succeeded: set[str] = set()
+        self._users_own: set[str] = set()
+        self._drawn: set[str] = set()  # only those that some run attempted
+        self._seeds_of_other_class: dict[str, list[int]] = {}
+
+    def add(self, row: Row) -> None:
+        """Add one run's row."""
+        is_attempted = row.get("drawn_operations", {})
+        for name, successes in row.get("optional_operations", {}).items():
+            if successes:
+                self._succeeded.add(name)
+            if name not in is_attempted:
+                self._users_own.add(name)
+            elif is_attempted[name]:
+                self._drawn.add(name)
+                if not row["is_bundled_class"]:
+                    self._seeds_of_other_class.setdefault(name, []).append(row["seed"])
+
+    @property
+    def seeds_for_control(self) -> dict[str, list[int]]:
+        """The seeds that attempted each drawn operation that a subclass never completed."""
+        by_name = sorted(self._seeds_of_other_class.items())
+        return {name: seeds for name, seeds in by_name if name not in self._succeeded}
+
+    def _missing(self) -> list[str]:
+        """List the operations that had to succeed in some run, and did not."""
+        # Without a control, as in a sweep, nothing excuses the class.
+        unexcused = {name for name in self.seeds_for_control if self.control.get(name, True)}
+        return sorted((self._users_own - self._succeeded) | unexcused)
+
+    @property
+    def problem(self) -> str:
+        """Why the runs are inconclusive; empty if they are not."""
+        if not (missing := self._missing()):
+            return ""
+        names = "; ".join(missing)
+        if all(name in self.control for name in missing):
+            return (
+                "an operation succeeded in no run, although it does for the bundled class in the "
+                f"same seeds: {names}"
+            )
+        return f"an operation succeeded in no run: {names}; check its arguments, or run more seeds"
+
+    def notes(self) -> Iterator[str]:
+        """Name the drawn operations that never succeeded, through no fault of the class."""
+        if untested := sorted(self._drawn - self._succeeded - {*self._missing()}):
+            yield f"run more seeds to test what succeeded in none of these: {'; '.join(untested)}"
+
+
+def run_control(scenario: Scenario, seeds_by_operation: Mapping[str, list[int]]) -> dict[str, bool]:
+    """Return for each operation whether it succeeds for the bundled class in the given seeds.
+
+    It must succeed in `_CONVINCING_SEEDS` of them, or in more than half. An operation is omitted
+    if the bundled class cannot run the scenario.
+    """
+
+    @cache
+    def successes_in(seed: int) -> Mapping[str, int]:
+        control = replace(as_bundled(scenario.for_seed(seed)), checks=())
+        with silence():
+            run = run_scenario(control, seed, trace=False, probing="never")
+        return optional_successes(control, run.history, run.settled)
+
+    def succeeds(name: str, seeds: list[int]) -> bool:
+        lacking = min(_CONVINCING_SEEDS, len(seeds) // 2 + 1)
+        for tried, seed in enumerate(seeds):
+            if lacking == 0 or lacking > len(seeds) - tried:
+                break
+            if successes_in(seed).get(name):
+                lacking -= 1
+        return lacking == 0
+
+    control = {}
+    for name, seeds in seeds_by_operation.items():
+        # The scenario may use something that only the subclass has. A verdict must not be lost.
+        with suppress(Exception):
+            control[name] = succeeds(name, seeds[:_MAX_CONTROL_SEEDS])
+    return control
