@@ -36,7 +36,7 @@ SEEDS = {
     "fuzz-raft": (9, 2, 7, 8, 10, 11, 19, 22, 62, 76, 89, 124, 145, 156),
     "fuzz-rumor": (2, 3, 4, 6, 7, 8, 11, 25, 27, 28),
     "fuzz-swim": (1, 2, 3, 4, 5, 6, 7, 8),
-    "fuzz-two-phase-commit": (2, 5, 12, 19, 20),
+    "fuzz-two-phase-commit": (2, 3, 5, 10, 12, 23),
 }
 FILES = {name: read_raw(name) for name in groups()["hunts"] if name.startswith("fuzz-")}
 CASES = [(name, bug) for name, raw in FILES.items() for bug in seeded_bugs_for(raw["protocol"])]
