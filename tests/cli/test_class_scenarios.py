@@ -37,6 +37,10 @@ class Gossip(RumorMongering):
     pass
 
 
+class Pulls(RumorMongering):
+    mode: str = "pull"
+
+
 class SameGossip(RumorMongering):
     pass
 
@@ -265,10 +269,11 @@ def test_local_class_is_refused_as_it_is_for_the_key_protocol(ideas):
 
 @pytest.mark.slow
 def test_hypothesis_draws_the_scenarios_of_the_class(ideas):
-    @settings(max_examples=2, database=None, deadline=None)
-    @given(scenarios("fuzz-gossip", protocol=ideas.Gossip))
+    @settings(max_examples=5, database=None, deadline=None)
+    @given(scenarios("fuzz-gossip", protocol=ideas.Pulls))
     def draws(scenario):
-        assert (scenario["name"], scenario["protocol"]) == ("fuzz-rumor", "ideas:Gossip")
+        assert (scenario["name"], scenario["protocol"]) == ("fuzz-rumor", "ideas:Pulls")
+        assert scenario["parameters"].get("mode", "pull") == "pull"  # the class's default stays
 
     draws()
 
