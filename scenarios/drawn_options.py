@@ -34,6 +34,7 @@ class Option:
             they are those of ``off``.
         dependent: Other drawn settings, with the values that they need once it is off.
         scope: How much of the protocol's code it affects, and so how many failures need it.
+        operation: The name of the operation that the workload no longer calls once it is off.
     """
 
     words: str | Callable[[Any], str | None]
@@ -41,6 +42,7 @@ class Option:
     watched: Mapping[str, Any] = field(default_factory=dict)
     dependent: Mapping[str, Any] = field(default_factory=dict)
     scope: Literal["major", "minor", "tuning"] = "minor"
+    operation: str = ""
 
     @property
     def plain_values(self) -> Mapping[str, Any]:
@@ -56,7 +58,8 @@ class Option:
         """Describe the option as a seed drew it; return "" if it is off."""
         for path, plain in self.plain_values.items():
             value = drawn.get(path, plain)
-            if _normalized(value) != _normalized(plain):
+            is_uncalled = path.startswith("workload.") and value == 0
+            if not is_uncalled and _normalized(value) != _normalized(plain):
                 return self.words if isinstance(self.words, str) else self.words(value) or ""
         return ""
 
@@ -86,7 +89,12 @@ _PAUSE_GUARD = Option(
     dependent={f"checks.{check}.timely-detection.pause_guard": "0s" for check in range(7)},
 )
 _RAFT = (
-    Option("snapshots", {"parameters.snapshot_every": 0, "workload.10.times": 1}, scope="major"),
+    Option(
+        "snapshots",
+        {"parameters.snapshot_every": 0, "workload.10.times": 1},
+        scope="major",
+        operation="TakeSnapshot",
+    ),
     Option(
         "membership changes or learners",
         {"draw.membership": "off"},
@@ -96,8 +104,13 @@ _RAFT = (
             "parameters.voters": None,
         },
         scope="major",
+        operation="ChangeMembership",
     ),
-    Option("leadership transfer", {"workload.8.times": 1, "workload.9.times": 1}),
+    Option(
+        "leadership transfer",
+        {"workload.8.times": 1, "workload.9.times": 1},
+        operation="TransferLeadership",
+    ),
     Option(
         {"lease": "lease reads", "log": "reads through the log"}.get, {"parameters.reads": "index"}
     ),

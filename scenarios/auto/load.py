@@ -143,7 +143,7 @@ class Load:
 
     def _scaled(self, item: WorkItem, factor: float, spread_us: int, end_us: int) -> WorkItem:
         at_us = self.draw.time(item.at_us * factor) if item.at_us else 0
-        if item.times == 1:
+        if item.times <= 1:
             return replace(item, at_us=at_us)
         every_us = self.draw.time(item.every_us * factor)
         times = item.times

@@ -161,7 +161,8 @@ draw:
   faults.2.at: 500ms..2500ms
   faults.2.by: [1ms, 90ms, 2h]
   faults.3.at: 500ms..2500ms
-  bundled_off: {membership: {workload.4.times: 1}}  # for `--set draw.membership=off`
+  bundled_off:  # for `--set draw.membership=off`; the lasting faults need the defaults written out
+    membership: {workload.4.times: 1, parameters.learners: [], parameters.voters: null}
   bundled_dealing: {except: []}
   # The three entries below override the draws above; see scenarios/reading/aimed_cases.py. A seed
   # combines their cases unless one needs what another changes. Temporary faults end by about 3s,

@@ -55,6 +55,11 @@ from splitbrain.scenarios.reading.setting_paths import (
     without_alias,
 )
 from splitbrain.scenarios.reading.skipped_draws import applicable_dimensions
+from splitbrain.scenarios.reading.switched_off import (
+    data_without_calls,
+    switched_off_operations,
+    without_calls,
+)
 from splitbrain.sim.rng import Streams
 from splitbrain.sim.validation import FieldError, FieldErrors, format_field_path
 from splitbrain.sim.validation import Path as FieldPath
@@ -103,13 +108,15 @@ def read_with_draw(raw: Mapping[str, Any], source: Path | None) -> Scenario:
     if recorded := parse_draw(raw.get("drawn")):
         paths = [path for dimension in recorded.values() for path in dimension.paths]
         base = replace(base, drawn=values_at({**raw, "drawn": None}, paths))  # less to copy
+    if switched_off := switched_off_operations(base):
+        base = without_calls(base, switched_off)
     dimensions = applicable_dimensions(base)
     if not dimensions:
         return base
     configuration_count = prod(map(len, dimensions.values()))
     use_cache = configuration_count <= _MAX_KNOWN and _REUSES.get()
     aimed = {name: dimensions.pop(name) for name in AIMED_ENTRIES if name in dimensions}
-    space = _ConfigurationSpace(base, dimensions, aimed, known={} if use_cache else None)
+    space = _ConfigurationSpace(base, dimensions, aimed, switched_off, {} if use_cache else None)
     errors = list(space.path_errors())
     if not errors and _TRIES_VALUES.get():
         errors = list(space.value_errors())
@@ -140,6 +147,7 @@ class _ConfigurationSpace:
     base: Scenario
     dimensions: Mapping[str, Dimension]
     aimed: Mapping[str, Dimension]  # the entries with aimed cases, which come after `dimensions`
+    switched_off: set[str]  # the operations that no seed is to call
     # A cache of concrete scenarios, by the index of each entry's value. None disables it.
     known: dict[tuple[int, ...], Scenario] | None
 
@@ -164,6 +172,9 @@ class _ConfigurationSpace:
                 Problem.of(_with_hint(cause, hint, cause.path), file) for cause in error.errors
             )
             raise ScenarioError(problems) from None
+        if self.switched_off:  # last, because the aimed cases need `times: 1`
+            raw = data_without_calls(concrete, self.switched_off)
+            concrete = read_with_draw(raw, self.base.source)
         if self.known is not None:
             self.known[choices] = concrete
         return keep_replaced(self.base, scenario, concrete)

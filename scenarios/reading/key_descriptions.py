@@ -121,7 +121,7 @@ WORKLOAD = {
     "random node.",
     "invoke": "The operation's class name.",
     "every": "The time between repetitions.",
-    "times": "The number of invocations, with `every`.",
+    "times": "The number of invocations, with `every`. Only an `optional` entry may have 0.",
     "with": "The operation's fields. In a string, also one that is a mapping's key, `{i}` stands "
     "for the number of the invocation, from 1. A list is passed as a tuple.",
     "optional": "If every call of an administrative operation such as `ChangeMembership` fails, "

@@ -256,7 +256,7 @@ def _work_item() -> Schema:
     node = _any(_STRING, *chosen)
     optional: dict[str, Schema] = {
         "every": _ref("positive_duration"),
-        "times": _integer(1, maximum=MAX_CALLS),
+        "times": _integer(0, maximum=MAX_CALLS),
         "with": {"type": ["object", "null"]},
         "optional": {"type": "boolean"},
     }

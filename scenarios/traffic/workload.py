@@ -98,7 +98,9 @@ def _parse_item(
     parse_time = partial(parse_time_in_run, run_us=duration_us)
     at_us = fields.read_required("at", parse_time, 'a time such as "1s"')
     every_us = fields.read_optional("every", parse_positive_duration, 0)
-    times = fields.read_optional("times", partial(parse_integer, minimum=1, maximum=MAX_CALLS), 1)
+    min_times = 0 if value.get("optional") is True else 1
+    parse_times = partial(parse_integer, minimum=min_times, maximum=MAX_CALLS)
+    times = fields.read_optional("times", parse_times, 1)
     target: WorkloadTarget | None = fields.read_required(
         "node", parse_node, "a node or {random: 1}"
     )

@@ -135,6 +135,9 @@ class _Search:
     def needs_of(self, kind: str, *, is_first: bool) -> Needs | None:
         """Return the options that a failure needs, or None if there is no evidence for any."""
         failing = self._failing[kind]
+        if (unsupported := self._unsupported_option(failing[0], kind)) is not None:
+            found = [self._describe(unsupported, Need((unsupported,), 1.0), failing)]
+            return {"class": self._class.__name__, "options": found}
         evidence = self._evidence_of_seeds(failing)
         if not self._is_ours and kind != HUNG and (is_first or len(failing) >= _ENOUGH_SEEDS):
             self._add_reruns(evidence, kind)
@@ -143,6 +146,21 @@ class _Search:
         found = [self._describe(one, need, failing) for need in needs for one in need.options]
         either = {"any": True} if len(needs[0].options) > 1 else {}
         return {"class": self._class.__name__, "options": found, **either}
+
+    def _unsupported_option(self, failing: _FailingSeed, kind: str) -> int | None:
+        """Return the option whose operation raises the exception ``kind`` when first called.
+
+        Every seed calls each operation at time 0, whatever it draws, so no seed is evidence.
+        """
+        has_operations = any(option.operation for option in self._options)
+        if self._is_ours or not has_operations or failing.check or kind == HUNG or self._completed:
+            return None
+        run = self._reruns.run(failing.seed, Options(), failing.seed)
+        if run is None or run.cluster.now > 0 or kind not in dict(failures(run)):
+            return None
+        # An operation that raised is the last one of the history, and has no outcome.
+        pending = [type(one.call).__name__ for one in run.history[-1:] if one.outcome is None]
+        return next((n for n, one in enumerate(self._options) if one.operation in pending), None)
 
     def _words(self, drawn: Mapping[str, Any]) -> dict[int, str]:
         described = enumerate(option.words_for(drawn) for option in self._options)
@@ -165,7 +183,8 @@ class _Search:
     def _describe(self, number: int, need: Need, failing: Sequence[_FailingSeed]) -> dict[str, Any]:
         words = {seed.words[number] for seed in failing if number in seed.words}
         description: dict[str, Any] = {
-            "option": " or ".join(sorted(words)),
+            # A seed that raised at time 0 need not have drawn the option.
+            "option": " or ".join(sorted(words)) or self._options[number].words,
             "evidence": "strong" if need.probability >= _STRONG else "weak",
         }
         if not self._is_ours:

@@ -214,11 +214,11 @@ def test_off_suggests_the_entry_that_was_meant():
 
 
 @pytest.mark.moderate
-def test_raft_without_membership_has_no_learners_and_only_calls_that_find_no_leader():
+def test_raft_without_membership_has_no_learners_and_no_calls():
     with validating_values_late():
         scenario = scenario_of("fuzz-raft", {"draw.membership": "off"})
     for seed in range(1, 25):
         concrete = scenario.for_seed(seed)
         changes = [item for item in concrete.workload if item.invoke == "ChangeMembership"]
-        assert {(item.at_us, item.times) for item in changes} == {(0, 1)}
+        assert {(item.at_us, item.times) for item in changes} == {(0, 0)}
         assert not any(map(concrete.raw["parameters"].get, ("learners", "voters")))
