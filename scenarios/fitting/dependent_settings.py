@@ -51,7 +51,17 @@ def _with_own_k(raw: Raw, default: ClassDefault) -> Raw:
         return _with_own_value(raw, default)
     drawn = [settings.get("parameters.k") for settings in interest.alternatives]
     lower = [k for k in drawn if k is not None and k <= default.value]
-    return with_overrides(raw, {"parameters.k": max(lower, default=default.value)})
+    nearest = max(lower, default=default.value)
+    # Our seeds with k = 1 and 2 all toss a coin, so alone they would never test a counter. A rumor
+    # that must go cold with a higher k must also do so with a lower one.
+    alternatives = [
+        {**settings, "parameters.k": nearest}
+        if "checks.0" in settings and settings["parameters.k"] > nearest
+        else settings
+        for settings in interest.alternatives
+    ]
+    raw = {**raw, "draw": {**raw["draw"], "interest": {"one_of": alternatives}}}
+    return with_overrides(raw, {"parameters.k": nearest})
 
 
 def _with_own_drift_bound(raw: Raw, default: ClassDefault) -> Raw:

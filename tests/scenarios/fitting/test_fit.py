@@ -54,6 +54,17 @@ def test_every_seed_keeps_the_default_of_the_class(cls, field, value):
     assert field not in scenario.for_seed(1).parameters
 
 
+def test_a_class_with_a_low_k_gets_every_way_of_losing_interest():
+    scenario = sb.load("fuzz-gossip", protocol=own.OneContact)
+    processes = [first_process(scenario, seed) for seed in range(1, 5)]
+    assert {(process.removal, process.counting) for process in processes} == {
+        ("feedback", "counter"),
+        ("feedback", "coin"),
+        ("blind", "counter"),
+        ("blind", "coin"),
+    }
+
+
 def test_aimed_cases_keep_their_shared_settings_when_the_times_are_scaled():
     draw = sb.load("fuzz-raft", protocol=own.SlowRaft).raw["draw"]
     cases = [case for case in draw["bundled_lasting_faults"]["one_of"] if case]
