@@ -1,77 +1,106 @@
-"""Measures whether ``checks: auto`` tells a broken subclass from a correct one.
+"""Measures whether ``splitbrain fuzz module:Class`` tells a broken subclass from a correct one.
 
-Each class runs under ``nemesis: auto`` until its first violation. Those about liveness also run in
-a scenario that is aimed at them. All labels are model-labelled.
+    python -m benchmarks changes
+    python -m benchmarks.changes LearnersNeverVote BeatsAtStart    # a line for each class
+
+A broken class runs until its first violation. Most classes also run in a scenario that is aimed at
+them. All labels are model-labelled.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from typing import Any, NamedTuple
+import time
+from collections.abc import Sequence
+from statistics import median
+from typing import NamedTuple
 
 import splitbrain as sb
 from benchmarks import Measurement
-from benchmarks.changes.liveness import read_cases
-from splitbrain.search.campaign.tally import tolerated_vacuous_runs
+from benchmarks.changes.cases import Case, read_cases
 
-_SEEDS = 50
-
-
-class _Group(NamedTuple):
-    """The scenarios of the classes that have one label, by the name of the class."""
-
-    title: str
-    is_broken: bool
-    seeds: int
-    scenarios: Mapping[str, Mapping[str, Any]]
+SEEDS = {"broken": 300, "correct": 100}
+_SOON = 50  # seeds
 
 
-def _groups() -> list[_Group]:
+class Outcome(NamedTuple):
+    """The campaign of one class, and the verdict of its aimed scenario if it has one."""
+
+    case: Case
+    verdict: str
+    why: str
+    failing_seed: int | None
+    cpu_s: float
+    aimed_verdict: str | None
+
+
+def all_cases() -> list[Case]:
+    """Return every labelled class."""
     # At the top, this import would run the module twice under `python -m …raft_variants`.
     from benchmarks.changes.raft_variants import VARIANTS
 
-    groups = []
-    for label, is_broken in (("broken", True), ("correct", False)):
-        cases = [case for case in read_cases() if case.label == label]
-        aimed = {case.name: case.aimed for case in cases}
-        generated = {case.name: case.under_nemesis for case in cases}
-        groups.append(_Group(f"liveness, {label}, aimed scenario", is_broken, 1, aimed))
-        groups.append(_Group(f"liveness, {label}, nemesis", is_broken, _SEEDS, generated))
-    for label, is_broken in (("unsafe", True), ("safe", False)):
-        variants = {one.name: one.under_nemesis for one in VARIANTS if one.is_safe != is_broken}
-        groups.append(_Group(f"variants of Raft, {label}, nemesis", is_broken, _SEEDS, variants))
-    return groups
+    variants = [
+        Case(one.path, "variants", "correct" if one.is_safe else "broken", one.settings)
+        for one in VARIANTS
+    ]
+    return [*read_cases(), *variants]
 
 
-def _verdict_of(scenario: Mapping[str, Any], seeds: int) -> str:
-    """Return ``violated`` if any seed is, and ``unknown`` if many are inconclusive."""
-    loaded = sb.load(dict(scenario))
-    inconclusive = 0
-    for seed in range(1, seeds + 1):
-        verdict = sb.run(loaded, seed=seed, trace=False).verdict.verdict
-        if verdict == "violated":
-            return verdict
-        inconclusive += verdict == "unknown"
-    return "ok" if inconclusive <= tolerated_vacuous_runs(seeds) else "unknown"
+def measure(case: Case, seeds: int) -> Outcome:
+    """Fuzz one class until its first failure."""
+    began_s = time.process_time()
+    result = sb.campaign(case.path, seeds, stop_after=1, **case.settings)
+    cpu_s = time.process_time() - began_s
+    aimed = None if case.aimed is None else sb.run(dict(case.aimed), trace=False).verdict.verdict
+    failing_seed = min(result.failing_seeds, default=None)
+    verdict = result.verdict
+    return Outcome(case, verdict.verdict, verdict.why, failing_seed, cpu_s, aimed)
+
+
+def summary(outcomes: Sequence[Outcome]) -> list[Measurement]:
+    """Count the violated classes of each sample and label, and name those that contradict it."""
+    rows = []
+    for sample, label in dict.fromkeys((one.case.sample, one.case.label) for one in outcomes):
+        group = [one for one in outcomes if (one.case.sample, one.case.label) == (sample, label)]
+        title = f"{sample}, {label}"
+        rows += _found(title, group) if label == "broken" else [_held(title, group)]
+        if aimed := [one for one in group if one.aimed_verdict is not None]:
+            expected = "violated" if label == "broken" else "ok"
+            others = [one.case.name for one in aimed if one.aimed_verdict != expected]
+            name = f"{title}: {expected} in the aimed scenario"
+            total = f"of {len(aimed)}"
+            rows.append(Measurement(name, len(aimed) - len(others), total, note=", ".join(others)))
+    return rows
+
+
+def _found(title: str, group: Sequence[Outcome]) -> list[Measurement]:
+    rows = []
+    for limit in (_SOON, SEEDS["broken"]):
+        missed = [
+            one.case.name for one in group if not one.failing_seed or one.failing_seed > limit
+        ]
+        name, total = f"{title}: found within {limit} seeds", f"of {len(group)}"
+        rows.append(Measurement(name, len(group) - len(missed), total, note=", ".join(missed)))
+    if times_s := [one.cpu_s for one in group if one.failing_seed]:
+        rows.append(Measurement(f"{title}: median time to find", median(times_s), "s"))
+    return rows
+
+
+def _held(title: str, group: Sequence[Outcome]) -> Measurement:
+    others = [f"{one.case.name}: {one.verdict}" for one in group if one.verdict != "ok"]
+    return Measurement(
+        f"{title}: hold",
+        len(group) - len(others),
+        f"of {len(group)}",
+        target="all",
+        ok=not others,
+        note=", ".join(others),
+    )
 
 
 def run(smoke: bool) -> list[Measurement]:
-    """Count the violated classes of each label, and name those that contradict it."""
-    rows = []
-    for group in _groups():
-        scenarios = list(group.scenarios.items())[: 1 if smoke else None]
-        verdicts = {name: _verdict_of(one, 1 if smoke else group.seeds) for name, one in scenarios}
-        expected = "violated" if group.is_broken else "ok"
-        others = [f"{name}: {found}" for name, found in verdicts.items() if found != expected]
-        violated = list(verdicts.values()).count("violated")
-        rows.append(
-            Measurement(
-                f"{group.title}: violated",
-                violated,
-                f"of {len(verdicts)}",
-                target="" if group.is_broken else "0, and all hold",
-                ok=None if group.is_broken else not others,
-                note=", ".join(others),
-            )
-        )
-    return rows
+    """Run the benchmark."""
+    cases = all_cases()
+    if smoke:
+        first_of_label = {case.label: case for case in reversed(cases)}
+        return summary([measure(case, 1) for case in first_of_label.values()])
+    return summary([measure(case, SEEDS[case.label]) for case in cases])

@@ -197,14 +197,21 @@ class Variant(NamedTuple):
         return {"replicated-log": {"except": list(self.excepted)}}
 
     @property
-    def under_nemesis(self) -> dict[str, Any]:
-        """A short scenario with generated faults, and with the lines that this variant needs."""
-        checks = ["auto", self.check]
+    def settings(self) -> dict[str, Any]:
+        """The overrides that keep ``fuzz-raft`` to what the label covers."""
+        settings = {
+            "nodes": self.nodes,
+            "draw.membership": "off",
+            "parameters.reads": "log",
+            "checks.replicated-log.except": list(self.excepted),
+        }
         if self.needs_more_than_majority:
-            checks.append({"recovers": {"tolerates": "none"}})
-        parameters = read_raw("hunt-bare-raft")["parameters"]
-        system = {"protocol": self.path, "nodes": self.nodes, "parameters": parameters}
-        return {**system, "nemesis": "auto", "checks": checks}
+            settings |= {
+                "checks.recovers.tolerates": "none",
+                "assumptions.crashes": "recover",
+                "draw.bundled_lasting_faults": "off",
+            }
+        return settings
 
     def scenario(self, *, strict: bool = False) -> Scenario:
         """Load ``hunt-bare-raft`` for this variant. With ``strict``, no rule is excepted."""

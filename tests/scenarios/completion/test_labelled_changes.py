@@ -1,15 +1,18 @@
-"""The labelled liveness changes get the verdicts of their labels in the scenarios aimed at them."""
+"""The labelled changes get the verdicts of their labels in the scenarios aimed at them."""
 
 import pytest
 
 import splitbrain as sb
-from benchmarks.changes.liveness import read_cases
+from benchmarks.changes.cases import read_cases
 from tests.tiers import long_except
 
 pytestmark = pytest.mark.slow
 
 CASES = {case.name: case for case in read_cases()}
-IN_CI = ["DropsStaleAppends", "UnlocksOnlyOnCommit", "ReplicatesToQuorumFirst", "BacksOffInquiries"]
+IN_CI = [
+    *("DropsStaleAppends", "UnlocksOnlyOnCommit", "ReplicatesToQuorumFirst", "BacksOffInquiries"),
+    *("AcknowledgesWholeLog", "ComparesSequenceOnly", "BeatsAtStart"),
+]
 # It starves one client while the others are served, and `recovers` is about types of operation.
 MISSED = "AdmitsOneWritePerClient"
 

@@ -1,0 +1,59 @@
+"""Reads the labelled subclasses, and the scenarios that are aimed at them."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from importlib import import_module
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from splitbrain.scenarios.reading.yaml import read_yaml
+
+_MODULES_BY_SAMPLE = {
+    "liveness": ("liveness_bugs", "correct_changes"),
+    "reported": ("reported_raft_bugs", "reported_other_bugs", "reported_correct_changes"),
+}
+
+
+class Case(NamedTuple):
+    """A subclass with its label.
+
+    Attributes:
+        path: The class, as ``module:Class``.
+        sample: The sample that it belongs to, such as ``reported``.
+        label: ``broken`` or ``correct``.
+        settings: The overrides that it needs in its ``fuzz-*`` scenario, by path.
+        aimed: The scenario that is aimed at it, if there is one.
+    """
+
+    path: str
+    sample: str
+    label: str
+    settings: Mapping[str, Any]
+    aimed: Mapping[str, Any] | None = None
+
+    @property
+    def name(self) -> str:
+        """The name of its class."""
+        return self.path.partition(":")[2]
+
+
+def read_cases() -> list[Case]:
+    """Return the cases that the files ``SAMPLE_cases.yaml`` list."""
+    cases = []
+    for sample, modules in _MODULES_BY_SAMPLE.items():
+        entries: Any = read_yaml(
+            Path(__file__).with_name(f"{sample}_cases.yaml").read_bytes()
+        ).value
+        for entry in entries:
+            path = _find_class(entry["class"], modules)
+            aimed = {"protocol": path, **entry["scenario"]}
+            cases.append(Case(path, sample, entry["label"], entry.get("settings", {}), aimed))
+    return cases
+
+
+def _find_class(name: str, modules: tuple[str, ...]) -> str:
+    for module in (f"benchmarks.changes.{module}" for module in modules):
+        if hasattr(import_module(module), name):
+            return f"{module}:{name}"
+    raise LookupError(f"expected the class {name} in one of {', '.join(modules)}")
