@@ -229,7 +229,27 @@ draw:
           - {at: 600ms, until: 1200ms, partition: {from: n2, to: n4}, optional: true}
           - {at: 600ms, until: 2200ms, after: {observes: BecameLeader},
              partition: [[n1, n2], [n3, n4]], optional: true}
-      - {}
+      # The leader hears only from a learner, for good. It must step down to let the voters elect.
+      - needs:
+          nodes: 4
+          parameters.learners: [n4]
+          parameters.pre_vote: true
+          parameters.check_quorum: true
+          parameters.max_uncommitted: 0
+          assumptions.crashes: recover
+          traffic.pinned: false
+          nemesis: null
+          duration: 9s
+          checks.3: one-leader-per-term
+          checks.4:
+            finally: {that: "splitbrain.protocols.consensus.raft.invariants:majority_converged"}
+        workload.8.times: 1
+        workload.9.times: 1
+        parameters.session_lifetime: 1h
+        traffic.client.timeout: 200ms
+        faults+:
+          - {at: 2s, after: {receives: AppendReply, node: leader},
+             partition: {from: [n1, n2, n3], to: trigger}, optional: true}
       - {}
       - {}
       - {}
