@@ -9,6 +9,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from splitbrain.classroom.live.branch_scenarios import (
+    editable_data,
+    reload_scenario,
+    without_nemesis_exemptions,
+)
 from splitbrain.classroom.live.playgrounds.former_settings import with_stored_settings
 from splitbrain.classroom.live.session import Act, Branch, Session
 from splitbrain.scenarios.loader import from_value
@@ -31,7 +36,7 @@ def to_data(session: Session) -> dict[str, Any]:
         # An action is stored as the index of its parent ("to") and the keys it changed ("then").
         parent, raw = -1, branch.origin.raw
         for act in branch.acts:
-            now = act.scenario.raw
+            now = editable_data(act.scenario)
             if id(act) not in numbers:
                 numbers[id(act)] = len(acts)
                 changed = {key: value for key, value in now.items() if raw.get(key) != value}
@@ -54,12 +59,16 @@ def matching_origin(session: Session, data: Any, release: Release) -> Scenario |
     """Return the session's first scenario under ``release``, or None if the saved one differs."""
     origin, saved = session.origin_under(release), data["scenario"]
     raw = with_stored_settings(origin.raw, saved)
-    # These keys affect which faults are drawn, and both scenarios already list the drawn faults.
-    ignored = dict.fromkeys((KEY, "assumptions"))
-    if without_description(saved) | ignored != without_description(raw) | ignored:
+    if _compared_settings(saved) != _compared_settings(raw):
         return None
     # `saved` comes first to keep its order of keys, so that the branches' files do not change.
-    return from_value({**saved, **raw, KEY: saved.get(KEY)}, origin.source)
+    return reload_scenario(origin, {**saved, **raw, KEY: saved.get(KEY)})
+
+
+def _compared_settings(raw: Mapping[str, Any]) -> dict[str, Any]:
+    # These keys affect which faults are drawn, and both scenarios already list the drawn faults.
+    ignored = dict.fromkeys((KEY, "assumptions"))
+    return without_nemesis_exemptions(without_description(raw)) | ignored
 
 
 def restore_session(session: Session, data: Any, release: Release | None = None) -> None:
@@ -75,10 +84,13 @@ def restore_session(session: Session, data: Any, release: Release | None = None)
         is_same = (data["schema"], data["seed"]) == (SCHEMA, session.seed)
         if origin is None or not is_same:
             raise SessionMismatchError
+        # Stored actions continue from the stored faults and checks, as the branches' files do.
+        saved = data["scenario"]
+        start = {**origin.raw, **{key: saved[key] for key in ("faults", "checks") if key in saved}}
         chains: list[tuple[Act, ...]] = []  # the actions up to and including each action
         for one in data["acts"]:
             chain = chains[one["to"]] if one["to"] >= 0 else ()
-            raw: Mapping[str, Any] = chain[-1].scenario.raw if chain else origin.raw
+            raw = editable_data(chain[-1].scenario) if chain else start
             scenario = from_value({**raw, **one["then"]}, origin.source)
             chains.append((*chain, Act(one["at_us"], one["text"], scenario)))
         chains.append(())  # index -1 means no actions

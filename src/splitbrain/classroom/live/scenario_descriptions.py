@@ -5,7 +5,8 @@ from __future__ import annotations
 from contextlib import suppress
 from dataclasses import dataclass
 
-from splitbrain.scenarios.loader import from_value, load_scenario
+from splitbrain.classroom.live.branch_scenarios import reload_scenario
+from splitbrain.scenarios.loader import load_scenario
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.sim.faults.faults import Fault
@@ -58,4 +59,4 @@ class DescribedFaults:
         if len(faults) > MAX_FAULTS_LISTED:
             descriptions.append(f"{len(faults) - MAX_FAULTS_LISTED} more")
         text = f"Faults: {'; '.join(descriptions)}." if descriptions else ""
-        return from_value({**scenario.raw, "title": title, "text": text}, scenario.source)
+        return reload_scenario(scenario, {**scenario.raw, "title": title, "text": text})

@@ -22,6 +22,8 @@ from itertools import islice
 from typing import Any
 
 from splitbrain._runtime.text import truncate
+from splitbrain.classroom.live.branch_scenarios import editable_data
+from splitbrain.classroom.live.branch_scenarios import pin_scenario as pin_scenario
 from splitbrain.classroom.live.branch_simulation import BranchRun
 from splitbrain.classroom.live.scenario_descriptions import DescribedFaults
 from splitbrain.classroom.live.user_actions import ActionContext, apply_action
@@ -30,9 +32,8 @@ from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.releases import KEY, Release
-from splitbrain.scenarios.runner import build, full_plan, run_scenario
+from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.cluster import Cluster
-from splitbrain.sim.faults.plan import serialize_plan
 from splitbrain.sim.units import format_duration, parse_duration
 from splitbrain.sim.validation import FieldError, unknown_name_error
 
@@ -356,14 +357,15 @@ class Session:
     def text(self, name: object = None) -> str:
         """Return a branch (by default the current one) as scenario YAML for `splitbrain run`."""
         branch = self.branch if name is None else self._lookup(name)
-        return yaml_text(dict(branch.scenario.raw))
+        return yaml_text(_file_data(branch.origin, branch.acts))
 
     def text_until(self, us: int) -> str:
         """Return the current branch as scenario YAML that ends at time ``us``."""
         acts = self.branch.before(us)
         scenario = acts[-1].scenario if acts else self.branch.origin
-        is_cut = us < scenario.duration_us
-        raw = _without_later_entries(scenario.raw, us) if is_cut else scenario.raw
+        raw = _file_data(self.branch.origin, acts)
+        if us < scenario.duration_us:
+            raw = _without_later_entries(raw, us)
         return yaml_text({**raw, "duration": format_duration(us)})
 
     def replay(self) -> Replay:
@@ -382,6 +384,12 @@ class Session:
 def setting_text(path: str, value: object) -> str:
     """Describe a changed setting, as the name of its branch."""
     return f"{path.rpartition('.')[2]} = {value}"
+
+
+def _file_data(origin: Scenario, acts: Sequence[Act]) -> dict[str, Any]:
+    """Return the data from which `splitbrain run` loads the same checks as the branch has."""
+    # The origin's checks may have been derived for a nemesis, which its data no longer has.
+    return editable_data(acts[-1].scenario) if acts else dict(origin.raw)
 
 
 def _without_later_entries(raw: Mapping[str, Any], us: int) -> dict[str, Any]:
@@ -426,20 +434,3 @@ def replay_headless(text: str, seed: int, shown: Sequence[bytes]) -> Replay:
     assert run.cluster.recorder is not None and run.digest is not None
     lines = islice(run.cluster.recorder.lines(), 1, len(shown) + 1)
     return Replay(run.digest, list(lines) == list(shown))
-
-
-def pin_scenario(scenario: Scenario, seed: int) -> Scenario:
-    """Return an equivalent scenario with a fixed seed and release, and an explicit list of faults.
-
-    The nemesis (the random fault generator) is replaced by the faults that it generates for this
-    seed.
-    """
-    scenario = scenario.for_seed(seed)
-    plan = full_plan(scenario, build(scenario, seed))
-    if any(fault.repeating_entry is not None for fault in plan):
-        # Each repetition becomes an entry, and only a run can tell which of them have no effect.
-        bare = replace(scenario, checks=(), metrics=())
-        plan = run_scenario(bare, seed, trace=False, raises=False).initial_plan_to_write
-    raw = {key: value for key, value in scenario.raw.items() if key != "nemesis"}
-    pinned = {"faults": serialize_plan(plan), "seeds": [seed], KEY: str(scenario.release)}
-    return from_value({**raw, **pinned}, scenario.source)

@@ -22,9 +22,10 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
+from splitbrain.classroom.live.branch_scenarios import edit_scenario
 from splitbrain.protocols.canonical import to_json_data
 from splitbrain.protocols.values import NodeId
-from splitbrain.scenarios.loader import from_value, parse_scenario_plan
+from splitbrain.scenarios.loader import parse_scenario_plan
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.overrides import parse_assignment
 from splitbrain.sim.cluster import Cluster
@@ -137,7 +138,7 @@ def _check_target_status(fault: Any, scene: ActionContext) -> None:
 
 
 def _with_plan(scene: ActionContext, faults: Sequence[f.Fault]) -> Scenario:
-    return from_value({**scene.scenario.raw, "faults": serialize_plan(Plan(tuple(faults)))})
+    return edit_scenario(scene.scenario, {"faults": serialize_plan(Plan(tuple(faults)))})
 
 
 def _end_faults(scene: ActionContext, indexes: Sequence[int]) -> Scenario:
@@ -278,7 +279,7 @@ def _call(act: Line, scene: ActionContext) -> tuple[Scenario, str]:
     key = "calls" if scene.scenario.traffic.calls else "also"
     line = {"at": scene.at, **act}
     traffic = {**raw["traffic"], key: [*raw["traffic"].get(key, ()), line]}
-    updated = from_value({**raw, "traffic": traffic})
+    updated = edit_scenario(scene.scenario, {"traffic": traffic})
     assert updated.traffic is not None
     call = getattr(updated.traffic, key)[-1]
     return updated, f"{call.client} calls {call.command!r} at {scene.at}"
@@ -290,7 +291,7 @@ def _invoke(act: Line, scene: ActionContext) -> tuple[Scenario, str]:
     line = {"at": scene.at, **act}
     if isinstance(line.get("with"), str):
         line["with"] = parse_assignment(f"with={line['with']}")[1]
-    updated = from_value({**raw, "workload": [*(raw.get("workload") or ()), line]})
+    updated = edit_scenario(scene.scenario, {"workload": [*(raw.get("workload") or ()), line]})
     given = ", ".join(f"{k}={v!r}" for k, v in updated.workload[-1].arguments.items())
     where = updated.workload[-1].node or updated.workload[-1].role or "a random node"
     return updated, f"{updated.workload[-1].invoke}({given}) is called at {where} at {scene.at}"
