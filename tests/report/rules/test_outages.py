@@ -162,6 +162,24 @@ def test_outage_is_listed_after_a_fault_in_its_first_tenth(crash_ms, listed_ms):
     ]
 
 
+@pytest.mark.parametrize(("crash_ms", "listed_ms"), [(300, 300), (301, 200)])
+def test_outage_that_has_exceeded_the_threshold_is_not_moved_to_a_later_fault(crash_ms, listed_ms):
+    faults = [{"at": f"{crash_ms}ms", "crash": "n3"}]
+    calls = [call(10, "n1"), call(200, "n1", takes=2000)]
+    assert outages(*calls, faults=faults, duration="3s") == [
+        f"{listed_ms} no request succeeds for 2s"
+    ]
+
+
+@pytest.mark.parametrize(("served_ms", "listed_ms"), [(170, 200), (190, 240)])
+def test_outage_stays_with_an_earlier_fault_unless_a_request_succeeded_after_it(
+    served_ms, listed_ms
+):
+    faults = [{"at": "180ms", "crash": "n2"}, {"at": "240ms", "crash": "n3"}]
+    calls = [call(served_ms, "n1"), call(200, "n1", takes=500)]
+    assert outages(*calls, faults=faults) == [f"{listed_ms} no request succeeds for 500ms"]
+
+
 def test_first_tenth_is_that_of_a_partial_outage_and_not_of_the_idle_time_after_it():
     calls = [STEADY, failure(200, "n2", takes=200), call(900, "n2")]
     assert outages(*calls, faults=[{"at": "230ms", "crash": "n3"}]) == [

@@ -16,8 +16,8 @@ fails three times and never succeeds again. Types are examined before clients, a
 *claims* its failures, so that no later line reports them again.
 
 The last line is an outage of the whole service. It is a window of the metric ``operations``, and
-has the same length. That window begins at 0.6 s, before its cause, so we list an outage after any
-fault in its first tenth.
+has the same length. That window begins at 0.6 s, before its cause, so we list an outage after a
+fault in its first tenth, unless it had clearly started before that fault.
 """
 
 from __future__ import annotations
@@ -58,6 +58,7 @@ if TYPE_CHECKING:
 
 _MAX_NAMED_CLIENTS = 3
 _MIN_LASTING_FAILURES = 3
+_MIN_OVERTAKING = 2
 
 
 class _Extent(NamedTuple):
@@ -146,8 +147,8 @@ class _Outages:
         gaps = find_outages(unclaimed, self._end_us, self._whole.threshold_us).windows
         return [gap for gap in gaps if gap.from_us < self._load_end_us]
 
-    def _is_overtaken(self, from_us: int, to_us: int) -> bool:
-        """Return whether at least two requests began and succeeded within a period.
+    def _has_served(self, count: int, from_us: int, to_us: int) -> bool:
+        """Return whether at least ``count`` requests began and succeeded within a period.
 
         The successes of earlier requests do not count: behind a backlog, everyone waits in turn.
         """
@@ -158,7 +159,7 @@ class _Outages:
         for position in range(first, last):
             if self._successes[position].completed_us < to_us:
                 served += 1
-                if served == 2:
+                if served == count:
                     return True
         return False
 
@@ -180,7 +181,7 @@ class _Outages:
                 continue
             last_end_us = max(operation.end_us(self._end_us) for operation in failed)
             last_failure_us = min(gap.to_us, last_end_us)
-            if not self._is_overtaken(failed[0].invoked_us, last_failure_us):
+            if not self._has_served(_MIN_OVERTAKING, failed[0].invoked_us, last_failure_us):
                 continue
             fact = Fact(
                 gap.from_us, "outage", _describe_partial, clients, text=name, is_period=True
@@ -273,15 +274,32 @@ class _Outages:
         return waiting
 
     def _after_fault(self, fact: Fact, gap: Gap, extent: _Extent) -> Fact:
-        """Move an outage to the time of the first fault in its first tenth, if there is one.
+        """Move an outage to the first fault in its first tenth, if that can be its cause.
 
         A gap begins at the last success, so the outage would otherwise be listed before its cause.
         """
         length_us = (fact.until_us or gap.to_us) - gap.from_us
         first = bisect_left(self._fault_times, gap.from_us)
         last = bisect_left(self._fault_times, gap.from_us + length_us // 10)
-        at_us = self._fault_times[first] if first < last else gap.from_us
+        at_us = gap.from_us
+        if first < last and not self._had_started(gap, self._fault_times[first]):
+            at_us = self._fault_times[first]
         return replace(fact, at_us=at_us, data=extent)
+
+    def _had_started(self, gap: Gap, fault_us: int) -> bool:
+        """Return whether an outage was under way when a fault began.
+
+        It was if it had already exceeded the threshold. It also was if it follows an earlier fault
+        directly, so that no request that was sent after that fault has succeeded.
+        """
+        if fault_us - gap.from_us > self._whole.threshold_us:
+            return True
+        n_earlier = bisect_left(self._fault_times, gap.from_us)
+        if not n_earlier:
+            return False
+        earlier_us = self._fault_times[n_earlier - 1]
+        is_recent = gap.from_us - earlier_us <= self._whole.threshold_us
+        return is_recent and not self._has_served(1, earlier_us, gap.from_us + 1)
 
 
 def _lengths(facts: Sequence[Fact]) -> str:
