@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from splitbrain.scenarios.checks.checker_inputs import only_spreads_data
 from splitbrain.scenarios.checks.contracts import DETECTOR
-from splitbrain.scenarios.checks.deadline_advice import deadline_us, round_up
+from splitbrain.scenarios.checks.deadline_advice import deadline_us
 from splitbrain.scenarios.checks.registry import CHECKS
+from splitbrain.scenarios.checks.rounding import round_up
 from splitbrain.scenarios.completion.conditions import conditions_of
 from splitbrain.scenarios.completion.guarantees import activity_for, guarantees_of
 from splitbrain.scenarios.completion.short_scenarios import read_short

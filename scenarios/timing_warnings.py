@@ -9,7 +9,6 @@ protocols declare their timeouts; see `RoundTrips`.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from functools import lru_cache
 from itertools import product
 from math import inf, log, log1p
 from random import Random
@@ -21,12 +20,14 @@ from splitbrain.protocols.derived_defaults import is_default
 from splitbrain.protocols.round_trips import RoundTrips
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
+from splitbrain.scenarios.checks import raft_timing
+from splitbrain.scenarios.checks.network_summary import SLOW, TYPICAL, round_trips_us
+from splitbrain.scenarios.checks.rounding import two_digits
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.parameter_types import written_name
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.traffic.spec import Traffic
 from splitbrain.sim.cluster.network import NO_LINK
-from splitbrain.sim.links.latency import Latency
 from splitbrain.sim.topology.topology import Topology
 from splitbrain.sim.units import format_duration
 
@@ -36,9 +37,7 @@ if TYPE_CHECKING:
     from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
 
 _MAX_NODES = 32  # comparing every pair of a larger cluster could take longer than its run
-_SAMPLES = 200
 _FIELDS = "__dataclass_fields__"
-_TYPICAL, _SLOW = 0.5, 0.95  # quantiles of a delay
 _RARE = 1e-4  # the probability of the unusually long wait in `_gossip_time_us`
 _MAX_GOSSIP_INTERVALS = 1000  # a heartbeat never reaches all members of a disconnected graph
 
@@ -55,7 +54,7 @@ def timing_warnings(run: RunResult) -> list[str]:
             warnings += _detector_warnings(processes, topology)
     warnings += _missing_link_warnings(run)
     if not _is_productive_search(run):
-        warnings += _election_warnings(processes, topology)
+        warnings += raft_timing.why_not_workable(_election_timers(processes), topology)
         warnings += _vote_warnings(run, processes)
     if processes and run.history and not _has_success(run):
         warnings += _client_warnings(run.scenario, [*processes])
@@ -63,13 +62,18 @@ def timing_warnings(run: RunResult) -> list[str]:
 
 
 def short_timeout_warnings(run: RunResult) -> Iterator[str]:
-    """Yield a line for each timeout below the heartbeat interval or its declared round trips."""
+    """Yield a line for each timeout that is too short. These do not become Python warnings.
+
+    A timeout is compared with the heartbeat interval, with its declared round trips, or with the
+    time that a vote takes on slow disks and under lasting faults.
+    """
     processes = _processes(run)
     if any("detectors" in spec_of(type(process)).params for process in processes.values()):
         for monitor in processes.values():
             yield from _interval_warnings(monitor, processes)
     if not _is_productive_search(run):
         yield from _round_trip_warnings(run, processes)
+        yield from raft_timing.why_not_workable_when_slowed(_election_timers(processes), run)
 
 
 def _processes(run: RunResult) -> dict[NodeId, Any]:
@@ -98,7 +102,7 @@ def _round_trip_warnings(run: RunResult, processes: Mapping[NodeId, Any]) -> Ite
                 continue
             peers = _participants(run, node) if needs.to == "participants" else processes
             asked = [peer for peer in processes if peer in peers]
-            trips = _round_trips(node, asked, run.scenario.topology, _TYPICAL)
+            trips = round_trips_us(node, asked, run.scenario.topology, TYPICAL)
             if needs.to == "majority":  # the node itself counts towards the majority
                 trips = trips[: len(asked) // 2]
             needed_us = needs.number * max(trips, default=0)
@@ -108,7 +112,7 @@ def _round_trip_warnings(run: RunResult, processes: Mapping[NodeId, Any]) -> Ite
             key = written_name(spec_of(type(process)).documented_parameter_name(name))
             wait = "a round trip takes" if needs.number == 1 else f"{needs.number} round trips take"
             # Scale the setting so that it allows three times what is needed.
-            cure_us = _two_digits(3 * needed_us * value_us // allowed_us)
+            cure_us = two_digits(3 * needed_us * value_us // allowed_us)
             given = key if allowed_us == value_us else f"{key} ({format_duration(value_us)})"
             yield (
                 f"{wait} {format_duration(needed_us)}, and {given} allows only "
@@ -150,50 +154,16 @@ def _parameter(process: Any, name: str) -> Any:
     return getattr(process.options, name) if has_option else None
 
 
-def _election_warnings(processes: Mapping[NodeId, Any], topology: Topology) -> Iterator[str]:
-    ranges: dict[NodeId, tuple[int, int]] = {}
+def _election_timers(processes: Mapping[NodeId, Any]) -> dict[NodeId, raft_timing.Timers]:
+    """Return the timers of the nodes that hold elections."""
+    timers = {}
     for node, process in processes.items():
         match _parameter(process, "election_timeout_us"):
             case (int(shortest_us), int(longest_us)):
-                ranges[node] = shortest_us, longest_us
-    if len(ranges) < 2:
-        return
-    shortest_us = min(shortest for shortest, _ in ranges.values())
-    if all(timeout_range == (shortest_us, shortest_us) for timeout_range in ranges.values()):
-        yield (
-            f"election_timeout ({format_duration(shortest_us)}) has no range, so nodes stand for "
-            f"election together and split the vote; set {_election_timeout(shortest_us)}"
-        )
-    heartbeats = (_parameter(processes[node], "heartbeat_us") for node in ranges)
-    heartbeat_us = max((value for value in heartbeats if isinstance(value, int)), default=0)
-    if heartbeat_us > shortest_us:
-        yield (
-            f"heartbeat ({format_duration(heartbeat_us)}) exceeds the shortest "
-            f"election_timeout ({format_duration(shortest_us)}), so followers give up a live "
-            f"leader; set {_election_timeout(5 * heartbeat_us)}"
-        )
-    trip_us = _slowest_trip_to_majority_us([*ranges], topology)
-    if trip_us > shortest_us:
-        yield (
-            f"the round trip ({format_duration(trip_us)}) exceeds the shortest election_timeout "
-            f"({format_duration(shortest_us)}), so elections time out before the votes arrive; "
-            f"set {_election_timeout(5 * trip_us)}"
-        )
-
-
-def _slowest_trip_to_majority_us(voters: Sequence[NodeId], topology: Topology) -> int:
-    """Return the typical time in which the worst-placed candidate hears from a majority."""
-    votes_needed = len(voters) // 2  # besides the candidate's own
-    slowest_us = 0
-    for candidate in voters:
-        trips = _round_trips(candidate, voters, topology, _TYPICAL)
-        if len(trips) >= votes_needed:
-            slowest_us = max(slowest_us, trips[votes_needed - 1])
-    return slowest_us
-
-
-def _election_timeout(shortest_us: int) -> str:
-    return f"election_timeout: {format_duration(shortest_us)}..{format_duration(2 * shortest_us)}"
+                given = _parameter(process, "heartbeat_us")
+                heartbeat_us = given if isinstance(given, int) else 0
+                timers[node] = raft_timing.Timers(shortest_us, longest_us, heartbeat_us)
+    return timers
 
 
 def _vote_warnings(run: RunResult, processes: Mapping[NodeId, Any]) -> Iterator[str]:
@@ -204,7 +174,7 @@ def _vote_warnings(run: RunResult, processes: Mapping[NodeId, Any]) -> Iterator[
         asked = _participants(run, node)
         # One late vote aborts a transaction, so the slow round trips to the farthest node count.
         participants = [peer for peer in processes if peer in asked]
-        trip_us = max(_round_trips(node, participants, run.scenario.topology, _SLOW), default=0)
+        trip_us = max(round_trips_us(node, participants, run.scenario.topology, SLOW), default=0)
         if trip_us >= timeout_us:
             yield (
                 f"a round trip can take {format_duration(trip_us)}, and vote_timeout is only "
@@ -227,7 +197,7 @@ def _client_warnings(scenario: Scenario, nodes: Sequence[NodeId]) -> Iterator[st
     if type(scenario.traffic) is not Traffic:
         return
     # A request goes to a server, which usually consults others before it answers.
-    trip_us = max(_round_trips(nodes[0], nodes, scenario.topology, _TYPICAL), default=0)
+    trip_us = max(round_trips_us(nodes[0], nodes, scenario.topology, TYPICAL), default=0)
     timeout_us = scenario.traffic.options.timeout_us
     if timeout_us < 2 * trip_us:
         yield (
@@ -235,34 +205,6 @@ def _client_warnings(scenario: Scenario, nodes: Sequence[NodeId]) -> Iterator[st
             f"({format_duration(2 * trip_us)}), so they give up before an answer arrives; "
             f"set traffic.client.timeout: {format_duration(4 * trip_us)}"
         )
-
-
-def _round_trips(
-    node: NodeId, peers: Sequence[NodeId], topology: Topology, quantile: float
-) -> list[int]:
-    """Return a quantile of the round-trip time to each peer that can answer, nearest first."""
-    trips = []
-    for peer in peers:
-        there = topology.links_on_route(node, peer)
-        back = topology.links_on_route(peer, node)
-        if there and back:
-            latencies = tuple(link.latency for link in there + back)
-            trips.append(_total_delay_us(latencies, quantile))
-    return sorted(trips)
-
-
-@lru_cache(maxsize=1024)
-def _total_delay_us(latencies: tuple[Latency, ...], quantile: float) -> int:
-    """Estimate a quantile of the sum of some delays, to two significant digits."""
-    rng = Random(0)
-    samplers = [latency.make_sampler(rng) for latency in latencies]
-    totals = sorted(sum(sample() for sample in samplers) for _ in range(_SAMPLES))
-    return _two_digits(totals[int(quantile * _SAMPLES)])
-
-
-def _two_digits(time_us: int) -> int:
-    """Round to two significant digits."""
-    return round(time_us, 2 - len(str(time_us)))
 
 
 def _detector_warnings(processes: Mapping[NodeId, Any], topology: Topology) -> Iterator[str]:
@@ -274,7 +216,7 @@ def _detector_warnings(processes: Mapping[NodeId, Any], topology: Topology) -> I
             continue
         senders = [peer for peer in processes if peer != node and peer in monitor.monitored_peers]
         intervals = dict.fromkeys(_parameter(processes[peer], "interval_us") for peer in senders)
-        latency_us = max(_round_trips(node, senders, topology, _SLOW), default=0) // 2
+        latency_us = max(round_trips_us(node, senders, topology, SLOW), default=0) // 2
         for (name, estimator), interval_us in product(monitor.detectors, filter(None, intervals)):
             for key, expected_us in _expected_intervals(estimator, monitor).items():
                 if expected_us != interval_us:
@@ -327,7 +269,7 @@ def _gossip_warnings(run: RunResult) -> Iterator[str]:
     uses_default_grace = len(fixed) < len(first.detectors) and is_default(first.initial_grace_us)
     if not (by_default or uses_default_grace):
         return
-    needed_us = _two_digits(_gossip_time_us(members, run.scenario.topology))
+    needed_us = two_digits(_gossip_time_us(members, run.scenario.topology))
     if needed_us > default_us:
         longer = format_duration(2 * needed_us)
         cure = f"initial_grace: {longer}"
@@ -373,7 +315,7 @@ def _sample_spread_us(
     def send_table(src: NodeId, dst: NodeId, now_us: int) -> None:
         is_news = heard_at_us.get(src, inf) <= now_us < heard_at_us.get(dst, inf)
         if is_news:
-            delay_us = sum(_round_trips(src, [dst], topology, _TYPICAL)) // 2
+            delay_us = sum(round_trips_us(src, [dst], topology, TYPICAL)) // 2
             arrival_us = now_us + max(1, delay_us)
             heard_at_us[dst] = min(arrival_us, heard_at_us.get(dst, arrival_us))
 

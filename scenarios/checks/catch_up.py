@@ -14,8 +14,9 @@ from splitbrain._runtime.text import pluralize
 from splitbrain.protocols.api import SECOND
 from splitbrain.protocols.contract import field_of
 from splitbrain.scenarios.checks.commit_readings import CommitReadings
-from splitbrain.scenarios.checks.deadline_advice import describe_unending_faults, round_up
+from splitbrain.scenarios.checks.deadline_advice import describe_unending_faults
 from splitbrain.scenarios.checks.deadlines import awaited_faults, stable_from
+from splitbrain.scenarios.checks.rounding import round_up
 from splitbrain.scenarios.runs.unchecked_logs import UNCHECKED_STALL, UNDECIDED_CATCH_UP
 from splitbrain.sim.check.catch_up import CATCH_UP, CatchUp, Stall, measure_catch_up
 from splitbrain.sim.check.commit_progress import CommitProgress

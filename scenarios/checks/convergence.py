@@ -24,8 +24,8 @@ from splitbrain.protocols.step import Recording, Start, dispatch
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.checker_inputs import stable_from
-from splitbrain.scenarios.checks.deadline_advice import round_up
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
+from splitbrain.scenarios.checks.rounding import round_up
 from splitbrain.scenarios.checks.spreading import TimerSamples, time_to_spread
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Result

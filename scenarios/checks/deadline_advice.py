@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 from splitbrain._runtime.text import join_with_and
 from splitbrain.scenarios.checks.connectivity import Damage, can_last, lasting_records
 from splitbrain.scenarios.checks.deadlines import awaited_faults, endless_faults, stable_from
+from splitbrain.scenarios.checks.rounding import round_up
 from splitbrain.scenarios.checks.service_limits import is_raft
 from splitbrain.scenarios.checks.tolerance import demands_majority_service
 from splitbrain.scenarios.traffic.client_nodes import NodeTraffic
@@ -201,9 +202,3 @@ def _limits_on_repeating_faults(run: RunResult) -> dict[str, str]:
 
 def _listed(settings: Mapping[str, str]) -> str:
     return join_with_and([f"`{path}: {value}`" for path, value in settings.items()])
-
-
-def round_up(time_us: int, digits: int) -> int:
-    """Return the next later time that has only this many significant digits."""
-    unit: int = 10 ** max(0, len(str(time_us)) - digits)
-    return (time_us // unit + 1) * unit

@@ -10,7 +10,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from splitbrain.scenarios.checks.deadline_advice import round_up
+from splitbrain.scenarios.checks.rounding import round_up
 from splitbrain.sim.check.detector_timing import DETECTION_TIME
 from splitbrain.sim.check.result import Unknown
 from splitbrain.sim.units import format_duration

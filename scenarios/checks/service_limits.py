@@ -10,12 +10,11 @@ Both are read from the finished run, so they follow whatever a seed draws or the
 from __future__ import annotations
 
 from collections.abc import Iterator
-from functools import lru_cache
-from itertools import permutations
-from random import Random
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING
 
 from splitbrain.protocols.values import MINUTE
+from splitbrain.scenarios.checks import raft_timing
+from splitbrain.scenarios.checks.network_summary import NetworkSummary
 from splitbrain.scenarios.process.profiles import profile_of_kinds
 from splitbrain.scenarios.traffic.schedule import ClientLoops
 from splitbrain.sim.faults import faults as f
@@ -24,15 +23,10 @@ if TYPE_CHECKING:
     from splitbrain.protocols.consensus.raft.options import RaftOptions
     from splitbrain.scenarios.model import Scenario
     from splitbrain.scenarios.runs.result import RunResult
-    from splitbrain.sim.links.latency import Latency
-    from splitbrain.sim.links.links import LinkSpec
 
 _MAX_LOSS = 0.2
-_NEGLIGIBLE_LOSS = 0.02
 _MIN_ELECTION_CHANCE = 0.05  # that no message of a bare majority's pre-vote and vote is lost
-_MIN_ELECTIONS = 20  # that must fit into the time bound
 _MAX_DRIFT_PPM = 100_000
-_MAX_NODES_WITH_OWN_LINKS = 200  # each pair is examined
 
 
 def is_raft(scenario: Scenario) -> bool:
@@ -114,23 +108,12 @@ def _raft_exclusions(run: RunResult) -> Iterator[str]:
 # -- limits ---------------------------------------------------------------------------------------
 
 
-class _Pace(NamedTuple):
-    """The worst link after the faults.
-
-    Attributes:
-        delay_us: The 90th percentile of the time to deliver and handle a message.
-        loss: The probability that a message is lost or corrupted.
-    """
-
-    delay_us: int
-    loss: float
-
-
 def exceeded_limits(run: RunResult, bound_us: int) -> Iterator[str]:
     """Yield why a correct system may need more than ``bound_us`` to serve in this run."""
     scenario = run.scenario
-    links = _links(scenario)
     lasting = [record.fault for record in run.fault_records if record.fault.is_background]
+    network = NetworkSummary(scenario, lasting)
+    links = network.service_links
     known = [link for link in links if link is not None]
     if len(known) < len(links):
         yield "some servers have no direct link"
@@ -146,7 +129,7 @@ def exceeded_limits(run: RunResult, bound_us: int) -> Iterator[str]:
     if sum(map(abs, drifts_ppm)) > _MAX_DRIFT_PPM:
         yield "the clocks' rates differ by more than a tenth"
 
-    pace = _pace_of(scenario, known, lasting)
+    pace = network.pace
     # Each other member of a bare majority must get and answer both a pre-vote and a vote.
     election_chance = (1 - pace.loss) ** (4 * (len(scenario.kinds.servers) // 2))
     if pace.loss > _MAX_LOSS or election_chance < _MIN_ELECTION_CHANCE:
@@ -155,7 +138,7 @@ def exceeded_limits(run: RunResult, bound_us: int) -> Iterator[str]:
     if len(all_options) > 1:
         yield "the servers have different options"
     for options in all_options:
-        yield from _raft_limits(options, len(scenario.nodes), pace, bound_us)
+        yield from raft_timing.why_not_timely(options, network, bound_us)
     if scenario.traffic is not None:
         client = scenario.traffic.options
         patience_us = min(client.timeout_us, client.deadline_us or client.timeout_us)
@@ -168,57 +151,5 @@ def elects_only_by_luck(run: RunResult) -> bool:
     """Return whether Raft's election timeout can expire before a vote can come back."""
     if not (all_options := raft_options(run)):
         return False
-    links = [link for link in _links(run.scenario) if link is not None]
-    round_trip_us = 2 * _pace_of(run.scenario, links, []).delay_us
-    return any(round_trip_us >= options.election_timeout_us[0] for options in all_options)
-
-
-def _raft_limits(options: RaftOptions, n_nodes: int, pace: _Pace, bound_us: int) -> Iterator[str]:
-    shortest_us, longest_us = options.election_timeout_us
-    delay_us = pace.delay_us
-    if max(options.heartbeat_us + delay_us, 2 * delay_us + options.batch_us) >= shortest_us:
-        yield "the election timeout is too short for this latency"
-    if pace.loss > _NEGLIGIBLE_LOSS and 2 * options.heartbeat_us + delay_us >= shortest_us:
-        yield "one lost heartbeat can depose a leader"
-    if 4 * (longest_us - shortest_us) < max(2, delay_us) * n_nodes:
-        yield "the election timeouts are too close together to avoid split votes at this latency"
-    if _MIN_ELECTIONS * longest_us > bound_us:
-        yield "the run is too short for this election timeout"
-
-
-def _links(scenario: Scenario) -> list[LinkSpec | None]:
-    """Return the distinct links of the servers. None stands for a missing or unknown one."""
-    topology, servers = scenario.topology, scenario.kinds.servers
-    if topology.common_link_spec is not None:
-        return [topology.common_link_spec]
-    if len(servers) > _MAX_NODES_WITH_OWN_LINKS:
-        return [None]
-    links = [topology.link(src, dst) for src, dst in permutations(servers, 2)]
-    clients = scenario.traffic.names if scenario.traffic else ()
-    links += filter(None, (topology.client_link(a, b) for a in clients for b in servers))
-    return list(dict.fromkeys(links))
-
-
-def _pace_of(scenario: Scenario, links: list[LinkSpec], lasting: list[f.Fault]) -> _Pace:
-    delay_us, delivered = 0, 1.0
-    for link in links:
-        reordering_us = _usual_us(link.reorder_extra or link.latency) if link.reorder else 0
-        delay_us = max(delay_us, _usual_us(link.latency) + reordering_us)
-        loss = link.loss if scenario.link_losses_end_us is None else 0.0
-        delivered = min(delivered, (1 - loss) * (1 - link.corrupt))
-    # A leader handles a message of every other server before it gets to the next round.
-    delay_us += len(scenario.nodes) * (_usual_us(scenario.service) + _usual_us(scenario.disk_sync))
-    for fault in lasting:
-        if isinstance(fault, f.Link):
-            delay_us += fault.longest_delay_us
-            delivered *= (1 - fault.loss) * (1 - fault.corrupt)
-    return _Pace(delay_us, round(1 - delivered, 6))
-
-
-@lru_cache(maxsize=256)
-def _usual_us(delay: Latency | None) -> int:
-    """Estimate a distribution's 90th percentile, with a generator that no run uses."""
-    if delay is None:
-        return 0
-    sample = delay.make_sampler(Random(0))
-    return sorted(sample() for _ in range(100))[90]
+    network = NetworkSummary(run.scenario)
+    return not all(raft_timing.is_stable(options, network) for options in all_options)

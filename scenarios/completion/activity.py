@@ -5,7 +5,7 @@ Each protocol has a module of its own: `client_traffic`, `rumor_sources` and `tr
 
 from __future__ import annotations
 
-from splitbrain.scenarios.checks.deadline_advice import round_up
+from splitbrain.scenarios.checks.rounding import round_up
 from splitbrain.scenarios.completion.conditions import Conditions
 from splitbrain.scenarios.completion.guarantees import guarantees_of
 from splitbrain.scenarios.model import Scenario

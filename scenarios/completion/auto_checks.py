@@ -12,7 +12,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, NamedTuple
 
-from splitbrain.scenarios.checks.deadline_advice import round_up
+from splitbrain.scenarios.checks.rounding import round_up
 from splitbrain.scenarios.completion.conditions import Conditions
 from splitbrain.scenarios.completion.guarantees import Guarantee
 from splitbrain.scenarios.completion.unbounded_checks import lacks_bound

@@ -9,16 +9,20 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, fields
-from math import exp
 
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.auto.fault_model import fault_model
+from splitbrain.scenarios.checks.network_summary import (
+    MAX_NODES_WITH_OWN_LINKS,
+    Network,
+    NetworkSummary,
+    upper_limit_us,
+)
 from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.runs.fault_entries import name_fault
 from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec, find_kinds_by_name
-from splitbrain.sim.links import latency
 from splitbrain.sim.links.links import LinkSpec
 from splitbrain.sim.topology.topology import GraphTopology
 
@@ -47,21 +51,6 @@ _BYZANTINE_KINDS = (
     *(f"disk:{kind}" for kind in _LOSSY_DISKS),
 )
 _REPEATS = "repeats until the end of the run; limit it with `until`"
-_MAX_NODES_WITH_OWN_LINKS = 200  # each pair is examined
-
-
-@dataclass(frozen=True, slots=True)
-class Network:
-    """The worst of all links, together with the link faults that never end."""
-
-    fastest_us: int
-    slowest_us: int
-    loss: float
-
-    @property
-    def jitter_us(self) -> int:
-        """The largest difference between two messages' delays."""
-        return self.slowest_us - self.fastest_us
 
 
 @dataclass(frozen=True, slots=True)
@@ -110,7 +99,8 @@ class Conditions:
 
 def conditions_of(scenario: Scenario) -> Conditions:
     """Summarize the links and the faults of a scenario."""
-    links = _links(scenario)
+    summary = _network_summary(scenario)
+    links = summary.node_links
     down, unnamed_down = _permanent_crashes(scenario)
     byzantine = next(_byzantine_faults(scenario, links), "")
     unsteady_clocks = next(_unsteady_clocks(scenario), "")
@@ -119,7 +109,7 @@ def conditions_of(scenario: Scenario) -> Conditions:
     is_local = scenario.release.fits_activity_to_faults
     for_detector = byzantine or next(_unmodelled_settings(scenario, links, is_local=is_local), "")
     return Conditions(
-        network=_network(scenario, links),
+        network=summary.worst_case,
         down=down,
         unnamed_down=unnamed_down,
         faults_end_us=_faults_end_us(scenario),
@@ -134,61 +124,9 @@ def conditions_of(scenario: Scenario) -> Conditions:
     )
 
 
-# -- links ----------------------------------------------------------------------------------------
-
-
-def _links(scenario: Scenario) -> list[LinkSpec | None]:
-    """Return the distinct links between the nodes. None stands for those that are not known."""
-    topology, nodes = scenario.topology, scenario.nodes
-    if topology.common_link_spec is not None:
-        return [topology.common_link_spec]
-    if len(nodes) > _MAX_NODES_WITH_OWN_LINKS:
-        return [*topology.configured_links(), None]
-    pairs = ((src, dst) for src in nodes for dst in nodes if src != dst)
-    return list(dict.fromkeys(topology.link(src, dst) for src, dst in pairs))
-
-
-def _network(scenario: Scenario, links: Iterable[LinkSpec | None]) -> Network:
-    known = [link for link in links if link is not None]
-    fastest_us = min((link.latency.lower_bound_us for link in known), default=0)
-    slowest_us = max(map(_slowest_us, known), default=0)
-    delivered = min(((1 - link.loss) * (1 - link.corrupt) for link in known), default=1.0)
-    for fault in scenario.faults:
-        if isinstance(fault, f.Link) and fault.is_background and not _has_length(fault):
-            slowest_us += fault.longest_delay_us
-            delivered *= (1 - fault.loss) * (1 - fault.corrupt)
-    return Network(fastest_us, slowest_us, loss=1 - delivered)
-
-
-def _slowest_us(link: LinkSpec) -> int:
-    delays = [link.latency]
-    if link.reorder:
-        delays.append(link.reorder_extra or link.latency)
-    # Without a limit there is no time bound, but the default duration still needs a figure.
-    return sum(_upper_limit_us(delay) or delay.lower_bound_us for delay in delays)
-
-
-def _upper_limit_us(delay: latency.Latency) -> int | None:
-    """Return a delay that at most one message in a billion exceeds, or None if none is known."""
-    match delay:
-        case latency.Constant():
-            return delay.us
-        case latency.Uniform():
-            return delay.high_us
-        case latency.Empirical():
-            return max(delay.samples_us)
-        case latency.Normal():
-            return max(delay.mean_us, delay.min_us) + 6 * delay.sd_us
-        case latency.Exponential():
-            return delay.min_us + 21 * delay.mean_us  # e^-21 is below one in a billion
-        case latency.LogNormal() if delay.sigma <= 1:
-            return delay.min_us + round(delay.median_us * exp(6 * delay.sigma))
-        case latency.Pareto():
-            return delay.cap_us
-        case latency.Shifted():
-            base_us = _upper_limit_us(delay.base)
-            return None if base_us is None else base_us + delay.offset_us
-    return None
+def _network_summary(scenario: Scenario) -> NetworkSummary:
+    lasting = [fault for fault in scenario.faults if fault.is_background and not _has_length(fault)]
+    return NetworkSummary(scenario, lasting)
 
 
 # -- faults ---------------------------------------------------------------------------------------
@@ -298,7 +236,7 @@ def _max_deposed_leaders(fault: f.Fault, scenario: Scenario) -> int:
     that one's next heartbeat gets through.
     """
     options = getattr(scenario.maker()(scenario.nodes[0]), "options", None)
-    slowest_us = _network(scenario, _links(scenario)).slowest_us
+    slowest_us = _network_summary(scenario).worst_case.slowest_us
     notice_us = getattr(options, "heartbeat_us", 0) + 2 * slowest_us
     # The nemesis may cut off or pause the leader just before a listed fault.
     count = 1 if scenario.nemesis == AUTO else 0
@@ -440,14 +378,14 @@ def _unmodelled_settings(
 def _unmodelled_link_settings(link: LinkSpec | None, scenario: Scenario) -> Iterator[str]:
     if link is None:
         remedy = "if every node has a direct link to every other"
-        if len(scenario.nodes) > _MAX_NODES_WITH_OWN_LINKS:
-            remedy += f", for up to {_MAX_NODES_WITH_OWN_LINKS} nodes"
+        if len(scenario.nodes) > MAX_NODES_WITH_OWN_LINKS:
+            remedy += f", for up to {MAX_NODES_WITH_OWN_LINKS} nodes"
         yield no_bound("for this `topology`", remedy)
         return
     for field in fields(link):
         if getattr(link, field.name) and field.name not in MODELLED_LINK_FIELDS:
             key = field.name.removesuffix("_bps")
             yield no_bound(f"for a link with `{key}`", "without that key")
-    if None in map(_upper_limit_us, (link.latency, link.reorder_extra or link.latency)):
+    if None in map(upper_limit_us, (link.latency, link.reorder_extra or link.latency)):
         remedy = "for a range such as 1ms..50ms, or for `pareto` with a `cap`"
         yield no_bound("for a latency without an upper limit", remedy)

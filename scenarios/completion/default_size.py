@@ -7,7 +7,8 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
 from splitbrain.scenarios.auto.needs import Needs
-from splitbrain.scenarios.checks.deadline_advice import last_call_us, round_up
+from splitbrain.scenarios.checks.deadline_advice import last_call_us
+from splitbrain.scenarios.checks.rounding import round_up
 from splitbrain.scenarios.completion.conditions import Conditions
 from splitbrain.scenarios.completion.guarantees import Guarantee
 from splitbrain.scenarios.model import Scenario

@@ -18,10 +18,10 @@ from math import ceil, log
 from typing import NamedTuple
 
 from splitbrain.protocols.detectors.estimator import Estimator
+from splitbrain.scenarios.checks.network_summary import Network
 from splitbrain.scenarios.completion.conditions import (
     RISK,
     Conditions,
-    Network,
     no_bound,
     planned_end_us,
 )

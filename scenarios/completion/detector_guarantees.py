@@ -11,11 +11,11 @@ from typing import Any
 from splitbrain.protocols.derived_defaults import is_default
 from splitbrain.protocols.detectors.estimator import Estimator
 from splitbrain.scenarios.auto.fault_model import fault_model
-from splitbrain.scenarios.checks.deadline_advice import round_up
+from splitbrain.scenarios.checks.network_summary import Network
+from splitbrain.scenarios.checks.rounding import round_up
 from splitbrain.scenarios.completion.conditions import (
     RISK,
     Conditions,
-    Network,
     no_bound,
     planned_end_us,
 )

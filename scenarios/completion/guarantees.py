@@ -12,7 +12,7 @@ from dataclasses import dataclass, field, replace
 from importlib import import_module
 from typing import Any
 
-from splitbrain.scenarios.checks.deadline_advice import round_up
+from splitbrain.scenarios.checks.rounding import round_up
 from splitbrain.scenarios.completion.conditions import Conditions, no_bound
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.profiles import Profile

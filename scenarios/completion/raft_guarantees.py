@@ -6,8 +6,9 @@ from collections.abc import Iterator
 from math import ceil, log
 from typing import Any
 
+from splitbrain.scenarios.checks import raft_timing
 from splitbrain.scenarios.checks.connectivity import can_last
-from splitbrain.scenarios.checks.deadline_advice import round_up
+from splitbrain.scenarios.checks.rounding import round_up
 from splitbrain.scenarios.completion.conditions import RISK, Conditions, no_bound, planned_end_us
 from splitbrain.scenarios.completion.guarantees import (
     MIN_FAILURE,
@@ -43,8 +44,9 @@ def raft_guarantees(scenario: Scenario, server: Any, conditions: Conditions) -> 
     )
     if not unless and 2 * conditions.max_down >= n_nodes:
         unless = "a majority may be missing at the end"
-    unless = unless or _why_elections_may_fail(options, slowest_us, n_nodes)
-    rival_share = _rival_share(options, slowest_us)
+    if not unless and (misfit := raft_timing.why_not_bounded(options, conditions.network, n_nodes)):
+        unless = no_bound(misfit.circumstance, misfit.remedy)
+    rival_share = raft_timing.rival_share(options, conditions.network)
     split_vote = min(0.5, max(MIN_FAILURE, (n_nodes - 1) * rival_share))
     # One round notices the old leader's silence, and one finds the next leader.
     rounds = 2 + ceil(log(RISK) / log(split_vote))
@@ -77,33 +79,6 @@ def _why_endless(scenario: Scenario, conditions: Conditions) -> str:
         f"{name_fault(endless[0])} has no end; under such a fault, `recovers` with `tolerates` "
         "checks that a majority serves"
     )
-
-
-def _rival_share(options: Any, slowest_us: int) -> float:
-    """Return the probability that one other server stands for election at the same time."""
-    shortest_us, longest_us = options.election_timeout_us
-    # A rival can time out until the candidate's request for votes arrives, after any pre-vote.
-    share: float = 3 * max(1, slowest_us) / max(1, longest_us - shortest_us)
-    return share
-
-
-def _why_elections_may_fail(options: Any, slowest_us: int, n_nodes: int) -> str:
-    """Say so if the election timeouts do not suit the latency, and suggest some that do."""
-    shortest_us, longest_us = options.election_timeout_us
-    # Ongaro's dissertation, §3.9: a broadcast must take far less than an election timeout.
-    needed_us = options.heartbeat_us + 4 * slowest_us
-    max_share = min(0.5, 3 / n_nodes)
-    if needed_us > shortest_us:
-        circumstance = "for so short an election timeout at this latency"
-        shortest_us = round_up(needed_us, digits=2)
-    elif _rival_share(options, slowest_us) > max_share:
-        circumstance = "if split votes are as likely as at this latency"
-    else:
-        return ""
-    spread_us = max(shortest_us, ceil(3 * max(1, slowest_us) / max_share))
-    longest_us = round_up(shortest_us + spread_us, digits=2)
-    timeouts = f"[{format_duration(shortest_us)}, {format_duration(longest_us)}]"
-    return no_bound(circumstance, f"with `election_timeout: {timeouts}`")
 
 
 def _catch_up(scenario: Scenario, options: Any, round_us: int, unless: str) -> Guarantee:

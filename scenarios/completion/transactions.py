@@ -13,7 +13,7 @@ from typing import Any
 
 from splitbrain._runtime.text import pluralize
 from splitbrain.protocols.values import MS, NodeId
-from splitbrain.scenarios.checks.deadline_advice import round_up
+from splitbrain.scenarios.checks.rounding import round_up
 from splitbrain.scenarios.completion.activity import longest_bound_us
 from splitbrain.scenarios.completion.conditions import Conditions
 from splitbrain.scenarios.model import Scenario
