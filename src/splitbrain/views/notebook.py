@@ -24,7 +24,7 @@ _HEIGHT = 620
 
 
 def run_html(run: RunResult) -> str:
-    """Render a run as HTML: its timeline, the explanation of its failure, verdicts and viewer."""
+    """Render a run as HTML: its timeline, any explanation, the verdicts, notes and viewer."""
     scenario = run.scenario
     bug = f" with seeded bug {scenario.mistake}" if scenario.mistake else ""
     about = (
@@ -42,6 +42,7 @@ def run_html(run: RunResult) -> str:
             html.render_preformatted(str(run.timeline)),
             "" if explanation is None else explanation_html(explanation),
             html.render_table(("check", "verdict", "reason"), rows) if rows else "",
+            html.render_notes(run.notes),
             frame(run),
         )
     )

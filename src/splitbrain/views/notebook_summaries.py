@@ -28,7 +28,7 @@ def campaign_html(summary: Mapping[str, Any]) -> str:
         [one["kind"], one["count"], ", ".join(map(str, one["seeds"])), one["why"]]
         for one in summary["failures"][:_MAX_ITEMS]
     ]
-    shown = html.render_key_value_table(facts)
+    shown = html.render_key_value_table(facts) + html.render_notes(summary.get("notes", ()))
     return shown + (
         html.render_table(("failure", "count", "seeds", "reason"), rows) if rows else ""
     )
@@ -64,6 +64,7 @@ def sweep_html(
         (
             f"<p><b>{escape(name)}</b>{statistic}</p>",
             html.render_table(headings, rows),
-            *(f"<p>{escape(remark)}</p>" for remark in (*remarks, *notes) if remark),
+            *(f"<p>{escape(remark)}</p>" for remark in remarks if remark),
+            html.render_notes(notes),
         )
     )

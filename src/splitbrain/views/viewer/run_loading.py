@@ -67,6 +67,7 @@ class ResultJson(TypedDict):
     verdict: str
     why: str
     checks: list[CheckJson]
+    notes: NotRequired[list[str]]
     faults: NotRequired[list[dict[str, Any]]]
     messages: NotRequired[dict[str, Any]]
     contracts: NotRequired[dict[str, ContractJson]]

@@ -39,7 +39,7 @@ const verdicts = () => {
     const link = check === sb.run.explanation?.check ? sb.el('button', { type: 'button', class: 'jump', onclick: () => sb.canExplain() && sb.explain() }, 'explain') : at && sb.jump(at.event, `at ${sb.time(at.at_us)}`);
     return sb.el('li', { class: 'check' }, sb.el('span', { class: `verdict ${verdict}` }, `${WORDS[verdict]} `), sb.el('b', {}, check), `: ${why} `, link);
   });
-  return sb.el('section', {}, sb.el('h3', {}, 'Checks'), sb.el('ul', {}, rows));
+  return sb.el('section', {}, sb.el('h3', {}, 'Checks'), sb.el('ul', {}, rows), sb.verdictNotes(sb.run.result));
 };
 
 const timeline = (entries) =>

@@ -67,6 +67,13 @@ const WORDS = { ok: '✓ holds', violated: '✗ violated', unknown: '? unknown' 
 
 sb.verdictMark = ({ verdict, why }) => sb.el('span', { class: `verdict ${verdict}`, title: why }, WORDS[verdict]);
 
+/** Returns the notes on a verdict, such as what was not checked, or false if it has none. */
+sb.verdictNotes = ({ notes = [], why }) => {
+  const shown = notes.filter((note) => note !== why);
+  const paragraphs = shown.map((note) => sb.el('p', {}, sb.el('b', {}, 'Note: '), note));
+  return shown.length > 0 && sb.el('div', { class: 'verdict-notes', role: 'note', tabindex: 0 }, paragraphs);
+};
+
 /** The verdict is not that of a lesson, whose claim may be that a property is violated. */
 const head = () => {
   const { header, result, digest, guide, explanation } = sb.run;
@@ -74,7 +81,7 @@ const head = () => {
   const about = [header.name, `seed ${header.seed}`, digest ? '' : sb.run.live ? 'in progress' : 'not recorded'].filter(Boolean).join(' · ');
   const verdict = result && !guide && sb.verdictMark(result);
   const reason = verdict && result.verdict !== 'ok' && sb.el('p', { class: 'reason', title: result.why }, explanation ? `${explanation.check}: ${explanation.happened}` : result.why);
-  document.getElementById('title').replaceChildren(sb.el('h1', {}, title), sb.el('p', {}, verdict, ' ', about, partly()), reason || '');
+  document.getElementById('title').replaceChildren(sb.el('h1', {}, title), sb.el('p', {}, verdict, ' ', about, partly()), reason || '', (verdict && sb.verdictNotes(result)) || '');
   document.documentElement.toggleAttribute('data-empty', !sb.recorded());
   document.title = `${title}, seed ${header.seed}`;
 };

@@ -170,6 +170,7 @@ const bar = () => [
   sb.mayTell() && [sb.joinButton(), fileButtons()],
   !given() && sb.canExplain() && button('Explanation', () => sb.explain()),
   (sb.mayTell() || !given()) && button('All tools', showTools, { title: 'The space-time diagram, events and node states' }),
+  !given() && sb.run.result && sb.verdictNotes(sb.run.result),
 ];
 
 /** Returns a slider over a list of values. */
