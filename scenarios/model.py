@@ -112,6 +112,21 @@ class Completion:
         return {"assumed": dict(self.assumed), "not_checked": not_checked, **notes}
 
 
+class ControlFinding(NamedTuple):
+    """What a control with the bundled Raft has shown, and so what ``recovers`` may demand.
+
+    It belongs to the scenario, so that every rerun of an excused run is excused too.
+
+    Attributes:
+        state: ``"untried"`` until a control casts doubt on a violation. It has then ``"failed"``,
+            or was ``"impossible"`` to run. The control's own scenario has ``"is-control"``.
+        why: The reason for the doubt.
+    """
+
+    state: Literal["untried", "is-control", "failed", "impossible"] = "untried"
+    why: str = ""
+
+
 @dataclass(frozen=True, slots=True)
 class Scenario:
     """A validated experiment: protocol, cluster, network, workload, faults and checks.
@@ -165,6 +180,7 @@ class Scenario:
             check's bound, or has ``checks: auto``. Otherwise it is None.
         takes_measures: Internal. Whether a run computes its ``measures`` as soon as it ends, before
             the check ``recovers`` can extend it in place. A sweep sets it.
+        control: Internal. What the bundled Raft has shown about this scenario.
     """
 
     name: str
@@ -204,6 +220,7 @@ class Scenario:
     release: Release = CURRENT
     completion: Completion | None = field(default=None, repr=False, compare=False)
     takes_measures: bool = field(default=False, kw_only=True, repr=False)
+    control: ControlFinding = field(default=ControlFinding(), kw_only=True, repr=False)
 
     @property
     def written(self) -> Mapping[str, Any]:

@@ -36,8 +36,9 @@ from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.checks.sometimes_assertions import KEY, activate_coverage_conditions
 from splitbrain.scenarios.loader import ScenarioError, scenario_of
 from splitbrain.scenarios.model import AUTO, Scenario
+from splitbrain.scenarios.program_runs import note_app_readers
 from splitbrain.scenarios.reading.overrides import format_settings
-from splitbrain.scenarios.runner import begin, note_app_readers
+from splitbrain.scenarios.runner import begin
 from splitbrain.scenarios.runs.code_digest import program_references
 from splitbrain.sim.programs.command.keys import CommandKeys, is_in_process_by_default
 from splitbrain.sim.programs.lifecycle import (
@@ -249,7 +250,7 @@ def _first_refusal(scenario: Scenario) -> _Refusal | None:
         run.finish_startup()
         run.cluster.run_until(run.end_us)
     except CannotRun as error:
-        note_app_readers(run, error)
+        note_app_readers(run.result(), error)
         if _may_be_traced(run.scenario, error.node):
             return _refusal_of(error)
     return None

@@ -19,9 +19,9 @@ from dataclasses import dataclass
 from splitbrain.scenarios.auto.load import Load, must_stop_traffic
 from splitbrain.scenarios.auto.pilot import Pilot
 from splitbrain.scenarios.auto.sampling import Sampler
-from splitbrain.scenarios.checks.late_detection import TIMEOUT_PER_GAP
 from splitbrain.scenarios.traffic.client_nodes import NodeTraffic
 from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
+from splitbrain.scenarios.verdict.late_detection import TIMEOUT_PER_GAP
 from splitbrain.sim.faults.plan import Plan
 
 # The shares of the seeds that:

@@ -10,7 +10,7 @@ from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.dropped_logs import withdraw_if_log_was_dropped
-from splitbrain.scenarios.checks.registry import evaluate_checks
+from splitbrain.scenarios.checks.evaluation import evaluate_checks
 from splitbrain.scenarios.checks.violation_kinds import NO_EXCEPTION
 
 if TYPE_CHECKING:

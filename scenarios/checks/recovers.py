@@ -2,8 +2,8 @@
 
 This module has the check's parameters and its entry points. `splitbrain.scenarios.checks.healing`
 finds when the bound starts, and `splitbrain.scenarios.checks.recovery_period` checks the calls
-within it. The runner obtains the histories, by extending the run and by repeating it without
-faults; see `splitbrain.scenarios.recovery_probe`.
+within it. `splitbrain.scenarios.verdict` obtains the histories, by extending the run and by
+repeating it without faults.
 
 With ``tolerates``, service is also owed under faults that never end, if they leave a core; see
 `splitbrain.scenarios.checks.tolerance`.

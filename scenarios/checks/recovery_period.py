@@ -13,19 +13,23 @@ from dataclasses import dataclass, replace
 from statistics import fmean
 from typing import TYPE_CHECKING
 
+from splitbrain._runtime.text import join_with_and
 from splitbrain.protocols.client import fail
 from splitbrain.scenarios.checks import tolerance
 from splitbrain.scenarios.checks.client_queues import answerable_calls, sending_times
+from splitbrain.scenarios.checks.connectivity import is_steady_loss
 from splitbrain.scenarios.checks.failed_operations import describe_failures, has_succeeded
 from splitbrain.scenarios.checks.tolerance import Core, default_bound_us
 from splitbrain.scenarios.process.client_settings import ClientSettings
 from splitbrain.scenarios.runs.failed_admin_operations import is_administrative
+from splitbrain.scenarios.runs.fault_entries import name_fault
 from splitbrain.scenarios.runs.result import SERVICE_RESUMES
 from splitbrain.scenarios.runs.supposed_faults import supposing_clause
 from splitbrain.scenarios.traffic.schedule import ClientLoops
 from splitbrain.sim.check.availability import first_fault_us
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Result
+from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.node_lists import format_nodes
 from splitbrain.sim.units import format_duration
 
@@ -152,11 +156,24 @@ class Recovery:
 
     def failing_types(self, run: RunResult, owed: Sequence[type]) -> list[type]:
         """Return the ``owed`` types that still failed or hung when the deadline came near."""
+        unserved = self.unserved_types(run, owed)
+        # A type that nobody has asked for lately proves nothing, nor does a call just begun.
+        return [kind for kind in unserved if kind is ANY or self._lasting_calls(run, kind)]
+
+    def unserved_types(self, run: RunResult, owed: Sequence[type]) -> list[type]:
+        """Return the ``owed`` types that have not succeeded in this period."""
         served = self._served_types(run)
         if ANY in owed:
             return [] if served else [ANY]
-        # A type that nobody has asked for lately proves nothing, nor does a call just begun.
-        return [kind for kind in owed if kind not in served and self._lasting_calls(run, kind)]
+        return [kind for kind in owed if kind not in served]
+
+    def faults_of_control(self, run: RunResult) -> Plan:
+        """Return the faults that the control keeps, because they are part of the environment."""
+        kept = background_faults(run)
+        if self.core is None:
+            return kept
+        # A system that tolerates faults that last must also tolerate a steady loss.
+        return Plan(tuple(fault for fault in kept if not is_steady_loss(fault)))
 
     def may_be_refused(self, run: RunResult, kind: type) -> bool:
         """Return whether a type is excused if it fails without the faults too.
@@ -166,7 +183,7 @@ class Recovery:
         """
         if self.core is None:
             return True
-        if tolerance.parameters_of(run.scenario).get(tolerance.IS_CONTROL):
+        if run.scenario.control.state == "is-control":
             return False
         has_worked = any(type(call.call) is kind and has_succeeded(call) for call in run.history)
         return not (has_worked and tolerance.has_control(run.scenario))
@@ -213,8 +230,9 @@ class Recovery:
             names = name_types(queued)
             why = f"no {names} was sent within the bound, because of the clients' backlog"
             return evidence.lacks(SERVICE_RESUMES, f"{why}; raise the `bound` of `recovers`")
+        control = describe_control(self.faults_of_control(run))
         if silent := [kind for kind in excused if not self._has_answer(run, kind)]:
-            why = f"even without faults, a {name_types(silent)} may take longer than the bound"
+            why = f"even {control}, a {name_types(silent)} may take longer than the bound"
             return evidence.lacks(SERVICE_RESUMES, f"{why}; raise the `bound` of `recovers`")
         count = len(self._served_types(run)) + len(excused)
         if not count:
@@ -226,9 +244,7 @@ class Recovery:
         if self.core is not None and tolerance.has_lasting_faults(run):
             summary = f"{self._describe_core(run)}, and operations succeeded within {bound}"
         if excused:
-            summary = (
-                f"no {name_types(excused)} succeeded in time, but they fail without faults too"
-            )
+            summary = f"no {name_types(excused)} succeeded in time, but they fail {control} too"
         return evidence.verdict(summary)
 
     def implicit_pass(self, run: RunResult) -> Result | None:
@@ -251,7 +267,7 @@ class Recovery:
             return None
         why = (
             f"no {name_types(missing)} succeeded before an exception ended the extension, "
-            f"as one does without the faults: {error}"
+            f"as one does {describe_control(self.faults_of_control(run))}: {error}"
         )
         return Evidence().lacks(SERVICE_RESUMES, why)
 
@@ -319,15 +335,17 @@ class Recovery:
                 "The bundled Raft serves in this scenario. If your design needs more than a "
                 "majority, as with flexible quorums, put `recovers: {tolerates: none}` in `checks`"
             )
+        control = describe_control(self.faults_of_control(run))
+        evidence = f"{control[0].upper()}{control[1:]}, such operations succeed."
         longer = format_duration(5 * self.bound_us)
         if self.core is not None and tolerance.has_lasting_faults(run):
             return (
-                "Without the faults, such operations succeed. To allow more time, give `recovers` "
+                f"{evidence} To allow more time, give `recovers` "
                 f"the parameter `bound: {longer}`. If the system need not serve under these "
                 "faults, put `recovers: {tolerates: none}` in `checks`"
             )
         return (
-            "Without the faults, such operations succeed. To allow more time, add "
+            f"{evidence} To allow more time, add "
             f"`recovers: {{bound: {longer}}}` to `checks`. If the refusal is correct, reply with "
             f"`ok`, or add {SWITCH_OFF}"
         )
@@ -427,6 +445,17 @@ class Relapse(Recovery):
             f"{before}, but no {name_types(failing)} succeeded from "
             f"{format_duration(last_us)} to {format_duration(self.deadline_us)}"
         )
+
+
+def background_faults(run: RunResult) -> Plan:
+    """Return the losses, delays, slowdowns and drifts of a run that never end."""
+    return Plan(tuple(fault for fault in run.initial_plan if fault.is_background))
+
+
+def describe_control(kept: Plan) -> str:
+    """Name a control by the faults that it has kept: "without the faults", if there are none."""
+    names = [*dict.fromkeys(map(name_fault, kept))]
+    return f"with only {join_with_and(names)}" if names else "without the faults"
 
 
 def backlog_at(run: RunResult, at_us: int) -> frozenset[int]:

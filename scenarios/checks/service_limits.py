@@ -2,7 +2,7 @@
 
 An *exclusion* is a setting with which correct Raft can stall for good. A *limit* is a level of loss
 or latency beyond which we cannot tell whether a minute is enough. Limits are cautious, so they
-apply only if there is no control; see `splitbrain.scenarios.bundled_control`.
+apply only if there is no control; see `splitbrain.scenarios.verdict.bundled_control`.
 
 Both are read from the finished run, so they follow whatever a seed draws or the shrinker edits.
 """

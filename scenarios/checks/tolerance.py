@@ -12,7 +12,6 @@ The idea is that of TigerBeetle's "Simulation Testing For Liveness" (2023).
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from splitbrain.protocols.values import MINUTE, NodeId
@@ -38,14 +37,6 @@ MINORITY: Final = "minority"
 PARTIAL_PARTITIONS: Final = "partial-partitions"
 """They may also keep some links to the core, as with a bridge or a one-way cut."""
 
-# The runner adds these parameters to the check. A scenario file cannot have them.
-IS_CONTROL: Final = "is_control"
-"""True in a run of the bundled class that shows what a subclass must be able to do."""
-LACKS_CONTROL: Final = "lacks_control"
-"""True once it is known that the bundled class cannot run the scenario."""
-EXCUSE: Final = "excuse"
-"""Why no service is owed, if the control has failed."""
-
 
 def parse_tolerance(value: object) -> str:
     """Parse ``tolerates``, or raise FieldError."""
@@ -58,15 +49,6 @@ def parse_tolerance(value: object) -> str:
 def parameters_of(scenario: Scenario) -> Mapping[str, Any]:
     """Return the parameters that a scenario lists for ``recovers``."""
     return next((spec.parameters for spec in scenario.checks if spec.id == CHECK), {})
-
-
-def with_parameters(scenario: Scenario, added: Mapping[str, Any]) -> Scenario:
-    """Add to the parameters of ``recovers``, but not to the data that a run stores."""
-    checks = tuple(
-        replace(spec, parameters={**spec.parameters, **added}) if spec.id == CHECK else spec
-        for spec in scenario.checks
-    )
-    return replace(scenario, checks=checks)
 
 
 def listed_tolerance(scenario: Scenario) -> str:
@@ -85,7 +67,7 @@ def demands_majority_service(scenario: Scenario) -> bool:
 def demands_commits(scenario: Scenario) -> bool:
     """Return whether two-phase commit, which needs no majority, has ``tolerates: auto``.
 
-    `splitbrain.scenarios.transaction_probe` checks what that means.
+    `splitbrain.scenarios.verdict.transaction_probe` checks what that means.
     """
     if parameters_of(scenario).get("tolerates") != AUTO or not scenario.release.demands_service:
         return False
@@ -108,7 +90,7 @@ def tolerance_of(run: RunResult) -> str:
 
 def has_control(scenario: Scenario) -> bool:
     """Return whether a violation will stand only if the bundled Raft serves in this scenario."""
-    if listed_tolerance(scenario) != AUTO or parameters_of(scenario).get(LACKS_CONTROL):
+    if listed_tolerance(scenario) != AUTO or scenario.control.state == "impossible":
         return False
     return is_raft(scenario) and scenario.kinds.classes[0] is not resolve("raft").cls
 
@@ -138,6 +120,9 @@ class Exemption(NamedTuple):
     why: str
 
 
+_UNKNOWN_PROTOCOL = Exemption("`tolerates: auto` knows only Raft and two-phase commit")
+
+
 def final_core(run: RunResult) -> Core | Exemption:
     """Return the core that the endless faults of a run leave."""
     if run.on != "simulator":
@@ -149,14 +134,15 @@ def final_core(run: RunResult) -> Core | Exemption:
 
 def find_core(run: RunResult, damage: Damage) -> Core | Exemption:
     """Return the servers that must serve if this damage lasts."""
-    scenario, tolerance = run.scenario, tolerance_of(run)
-    parameters = parameters_of(scenario)
-    if tolerance == NONE:
-        return Exemption("`tolerates: auto` knows only Raft and two-phase commit")
-    if why := parameters.get(EXCUSE) or next(exclusions(run), ""):
+    scenario, control = run.scenario, run.scenario.control
+    if tolerance_of(run) == NONE:
+        return _UNKNOWN_PROTOCOL
+    if control.state == "failed":
+        return Exemption(control.why)
+    if why := next(exclusions(run), ""):
         return Exemption(why)
-    core = _reachable_majority(scenario, damage, tolerance)
-    if isinstance(core, Exemption) or parameters.get(IS_CONTROL) or has_control(scenario):
+    core = reachable_majority(run, damage)
+    if isinstance(core, Exemption) or control.state == "is-control" or has_control(scenario):
         return core
     why = exceeded_limit(run)
     return Exemption(why) if why else core
@@ -169,7 +155,11 @@ def exceeded_limit(run: RunResult) -> str:
     return next(exceeded_limits(run, bound_us), "")
 
 
-def _reachable_majority(scenario: Scenario, damage: Damage, tolerance: str) -> Core | Exemption:
+def reachable_majority(run: RunResult, damage: Damage) -> Core | Exemption:
+    """Return the core that this damage leaves, whatever else may keep it from serving."""
+    scenario, tolerance = run.scenario, tolerance_of(run)
+    if tolerance == NONE:
+        return _UNKNOWN_PROTOCOL
     assert scenario.traffic is not None
     servers = scenario.kinds.servers or scenario.nodes
     clients = scenario.kinds.callers or scenario.traffic.names

@@ -12,5 +12,5 @@ ten.
 * `detectors`: does that for the checks of a failure detector.
 
 Some parameters make a bound unfair in a way that we do not foresee. For those,
-:mod:`splitbrain.scenarios.bound_control` asks the bundled class before a violation stands.
+:mod:`splitbrain.scenarios.verdict.bound_control` asks the bundled class before a violation stands.
 """

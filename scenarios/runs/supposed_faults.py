@@ -1,7 +1,7 @@
 """Describes the faults that a supposition has made to last.
 
-`splitbrain.scenarios.suppositions` marks them in the plan. So a replay, a shrunk scenario and an
-example that was pasted into a test can all say so.
+`splitbrain.scenarios.verdict.suppositions` marks them in the plan. So a replay, a shrunk scenario
+and an example that was pasted into a test can all say so.
 """
 
 from __future__ import annotations

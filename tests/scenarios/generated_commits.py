@@ -110,7 +110,8 @@ def run_generated(number, **changes):
 def outcome_of(run):
     if run.verdict.verdict == "violated":
         return "violated"
-    return "committed" if run.is_recovery_probed and run.probe_summary else "not demanded"
+    has_committed = run.conclusion.outcomes["late-transactions"].is_extended
+    return "committed" if has_committed else "not demanded"
 
 
 if __name__ == "__main__":

@@ -12,7 +12,7 @@ from examples.textbook.raft import Server
 from splitbrain.classroom.live.session import replay_headless
 from splitbrain.cli import main
 from splitbrain.scenarios.runner import run_scenario
-from splitbrain.scenarios.suppositions import suppositions_of
+from splitbrain.scenarios.verdict.suppositions import Suppositions
 from splitbrain.testing import check, scenarios
 from splitbrain.testing.examples import run_example
 from splitbrain.testing.shrinking import minimize
@@ -67,7 +67,7 @@ def test_a_supposition_can_be_written_down_and_gives_the_same_run(faults):
 def test_a_run_whose_supposition_holds_keeps_its_events():
     cut = [{"at": "1s", "for": "150ms", "partition": {"isolate": "leader"}}]
     run = sb.run(HEALED, protocol="raft", faults=cut)
-    assert len(list(suppositions_of(run))) == 1
+    assert len(Suppositions.owed_by(run).waits) == 1
     without = sb.run(HEALED, protocol="raft", faults=cut, checks=NOT_TOLERANT)
     assert run.passed and not run.supposition
     assert run.cluster.recorder.events() == without.cluster.recorder.events()
@@ -75,7 +75,7 @@ def test_a_run_whose_supposition_holds_keeps_its_events():
 
 def test_a_fault_that_leaves_no_majority_is_not_made_to_last():
     run = sb.run(HEALED, faults=[{"at": "1s", "for": "500ms", "crash": ["n1", "n2"]}], trace=False)
-    assert run.passed and list(suppositions_of(run)) == []
+    assert run.passed and Suppositions.owed_by(run) is None
 
 
 def test_the_measures_and_metrics_are_those_of_the_run_that_was_asked_for():

@@ -16,9 +16,7 @@ from splitbrain._api.loading import load
 from splitbrain._user_warnings import warn_user
 from splitbrain.scenarios import runner
 from splitbrain.scenarios.checks.client_queues import warn_of_client_queues
-from splitbrain.scenarios.checks.failed_operations import has_succeeded
 from splitbrain.scenarios.model import Scenario
-from splitbrain.scenarios.recovery_notes import recovery_notes
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.run_directory import (
     check_writable,
@@ -28,6 +26,7 @@ from splitbrain.scenarios.runs.run_directory import (
 )
 from splitbrain.scenarios.runtime_choice import run_with_chosen_runtimes
 from splitbrain.scenarios.setup_warnings import setup_warnings
+from splitbrain.scenarios.verdict import name_stranded
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.programs.lifecycle import CannotRun
 
@@ -137,7 +136,7 @@ def execute(
     from splitbrain.grpc_runner.runner import run_real
 
     result = run_real(scenario, seed, trace=trace, progress=progress, namespaces=namespaces)
-    result.recovery_notes = recovery_notes(result, _has_final_outage)
+    result.recovery_notes = result.conclusion.notes
     return result
 
 
@@ -148,29 +147,13 @@ def _simulate(
     result = runner.run_scenario(scenario, seed, raises=False, **options)
     warn_of_client_queues(result)
     result.setup_warnings = setup_warnings(result)
-    result.recovery_notes = recovery_notes(result, _has_final_outage)
+    name_stranded(result, runner.ScenarioSimulator())
+    result.recovery_notes = result.conclusion.notes
     if confirms:
         confirm(result)
     if raises and result.error is not None:
         raise explained_error(result)
     return result
-
-
-def _has_final_outage(result: RunResult) -> bool:
-    """Return whether the timeline shows an outage until the end. Most runs need not build it."""
-    latencies_us = (
-        (call.completed_us or 0) - call.invoked_us for call in result.history if has_succeeded(call)
-    )
-    fastest_us = min(latencies_us, default=0)
-    is_served = all(
-        has_succeeded(call) if call.outcome else result.end_us - call.invoked_us < fastest_us
-        for call in result.history
-    )
-    if is_served:
-        return False
-    from splitbrain.report.run_timeline import has_final_outage
-
-    return has_final_outage(result)
 
 
 def confirm(result: RunResult) -> None:

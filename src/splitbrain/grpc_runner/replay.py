@@ -33,9 +33,10 @@ from splitbrain.protocols.step import Invoke
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.histories import operations_of
 from splitbrain.scenarios.checks.metrics import measure, with_single_run_metrics
-from splitbrain.scenarios.checks.registry import attach, evaluate_checks
+from splitbrain.scenarios.checks.registry import attach
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.result import RunResult, header
+from splitbrain.scenarios.verdict import conclude
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.node_stops import collect_stops
 from splitbrain.sim.check.result import Obligation, Result
@@ -143,7 +144,8 @@ def replay_run(
     cluster.history += _history_within_run(account)
     cluster.refused_operations.update(_refused_operations(cluster.history, timeline))
     _mark_unread_damage(run)
-    run.checks = [*evaluate_checks(run), (UNCHANGED, unchanged)]
+    conclude(run, simulator=None)
+    run.checks.append((UNCHANGED, unchanged))
     run.metrics = measure(run)
     return run
 

@@ -32,7 +32,6 @@ from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.drawn_options import describe_drawn_options
 from splitbrain.scenarios.reading.overrides import format_settings
-from splitbrain.scenarios.recovery_notes import is_recovery_untested
 from splitbrain.sim.check.evidence import untested_required_rules
 from splitbrain.sim.check.result import Ok, without_title
 from splitbrain.sim.faults.describe import describe
@@ -150,8 +149,9 @@ def _labelled(run: RunResult, verdict: str, text: str) -> Iterator[str]:
     yield coloured(verdict, label) + first_line[len(label) :]
     yield from other_lines
     notes = run.notes
-    if verdict == "unknown" and is_recovery_untested(run):  # the verdict has said as much
-        notes = [note for note in notes if note not in run.recovery_notes]
+    conclusion = run.conclusion
+    if verdict == "unknown" and conclusion is not None and conclusion.is_recovery_untested:
+        notes = [note for note in notes if note not in conclusion.notes]  # the verdict says as much
     yield from note_lines({"notes": notes})
 
 

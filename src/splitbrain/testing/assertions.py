@@ -22,11 +22,11 @@ from splitbrain.scenarios.loader import from_bytes
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.core_protocols import core_protocol
 from splitbrain.scenarios.reading.yaml import yaml_text
-from splitbrain.scenarios.recovery_probe import Probing
 from splitbrain.scenarios.releases import as_stored_by
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.run_directory import SCENARIO
+from splitbrain.scenarios.verdict.simulator import Probing
 from splitbrain.search.campaign.invariant_trials import InvariantTrials
 from splitbrain.search.campaign.tally import check_label, rule_fields
 from splitbrain.sim.check.evidence import untested_required_rules

@@ -14,9 +14,9 @@ from dataclasses import dataclass, fields
 from typing import Any, Self
 
 from splitbrain.protocols.process_state import snapshot
-from splitbrain.scenarios.recovery_probe import Probing, silence
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.scenarios.verdict.simulator import Probing, silence
 from splitbrain.testing.examples import outside_deadline
 
 _FINAL_STATE = ("cluster", "attached")

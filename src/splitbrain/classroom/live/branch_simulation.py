@@ -13,8 +13,8 @@ from itertools import takewhile
 import msgspec
 
 from splitbrain.scenarios.checks.dropped_logs import withdraw_if_log_was_dropped
+from splitbrain.scenarios.checks.evaluation import evaluate_checks
 from splitbrain.scenarios.checks.metrics import measure
-from splitbrain.scenarios.checks.registry import evaluate_checks
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runner import ActiveRun, begin
 from splitbrain.scenarios.runs.result import RunResult

@@ -13,7 +13,8 @@ from typing import Any, ClassVar
 
 from splitbrain.protocols.step import Invoke, Reply, Send, SetTimer, Start, recovered
 from splitbrain.protocols.values import MS, NodeId
-from splitbrain.scenarios.checks.registry import attach, evaluate_checks
+from splitbrain.scenarios.checks.evaluation import evaluate_checks
+from splitbrain.scenarios.checks.registry import attach
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.result import RunResult, header
 from splitbrain.search.model_checking.models import limits, model_of_scenario

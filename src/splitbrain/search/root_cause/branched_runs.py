@@ -16,7 +16,7 @@ from splitbrain._runtime.gc_tuning import rare_gc
 from splitbrain.protocols.api import MS, SECOND
 from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.dropped_logs import withdraw_if_log_was_dropped
-from splitbrain.scenarios.checks.registry import evaluate_checks
+from splitbrain.scenarios.checks.evaluation import evaluate_checks
 from splitbrain.scenarios.checks.violation_kinds import error_kind, failures
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runner import ActiveRun, begin, run_scenario

@@ -27,10 +27,10 @@ from splitbrain.scenarios.checks.checker_inputs import boot_times
 from splitbrain.scenarios.checks.violation_kinds import current_kind, failures
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.reading.errors import ScenarioError
-from splitbrain.scenarios.recovery_probe import Probing
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.code_digest import code_digest, modules_named
 from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.scenarios.verdict.simulator import Probing
 from splitbrain.search.cache_file import append_row, check_cache_file, recover_rows
 from splitbrain.sim.check.evidence import combine_results
 from splitbrain.sim.check.result import Verdict

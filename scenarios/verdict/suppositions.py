@@ -12,17 +12,23 @@ is first tried in a cheap form, which ends with the wait and is then extended li
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
-from dataclasses import replace
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from functools import partial
 from itertools import pairwise
-from typing import NamedTuple
+from typing import NamedTuple, Self
 
 from splitbrain.scenarios.checks import recovers, tolerance
 from splitbrain.scenarios.checks.connectivity import Damage, can_last
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
-from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.model import ControlFinding, Scenario
 from splitbrain.scenarios.runs.failed_admin_operations import is_administrative
 from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.scenarios.verdict.bundled_control import BundledControl
+from splitbrain.scenarios.verdict.conclusion import check_with
+from splitbrain.scenarios.verdict.experiment import NEVER_EXTENDED, Experiment, Outcome, is_violated
+from splitbrain.scenarios.verdict.recovery_probe import RecoveryProbe, RelapseProbe, TrialProbe
+from splitbrain.scenarios.verdict.simulator import Simulator
 from splitbrain.sim.faults.faults import Fault
 from splitbrain.sim.faults.plan import Plan, serialize_plan
 from splitbrain.sim.faults.records import FaultRecord
@@ -32,6 +38,9 @@ from splitbrain.sim.units import format_duration
 # How many suppositions a run gets. A campaign is better off with more seeds.
 _MAX_WITH_LISTED_FAULTS = 3
 _MAX_WITH_GENERATED_FAULTS = 1
+
+_check_trial = partial(check_with, (TrialProbe, RelapseProbe))
+_check_supposition = partial(check_with, (RecoveryProbe, RelapseProbe, BundledControl))
 
 
 class Supposition(NamedTuple):
@@ -48,46 +57,50 @@ class _Wait(NamedTuple):
     at_us: int
 
 
-def with_suppositions(
-    original: RunResult,
-    rerun: Callable[[Scenario], RunResult],
-    simulate: Callable[[Scenario, int], RunResult],
-) -> RunResult:
-    """Return the run of the first supposition that is violated, or else the original.
+@dataclass
+class Suppositions(Experiment):
+    """Replaces the run by the first supposition that is violated, of one for each of ``waits``."""
 
-    Args:
-        original: The finished run.
-        rerun: Runs a scenario with the same seed and options as ``original``.
-        simulate: Runs a scenario with a seed, only for its verdict.
-    """
-    for supposition in suppositions_of(original):
-        if simulate(supposition.trial, original.seed).verdict.verdict != "violated":
-            continue
-        result = rerun(supposition.scenario)
-        if result.verdict.verdict == "violated":
-            result.original = original
-            result.metrics = original.metrics
-            result.skipped_metrics = original.skipped_metrics
-            result.situations = original.situations
-            if result.error is not None:  # a caller may see only the exception
-                result.error.add_note(f"  note: {result.supposition}")
-            return result
-    return original
+    name = "supposition"
+    doubt = "a fault that ended may have hidden a stall"
+    waits: list[_Wait]
 
+    @classmethod
+    def owed_by(cls, run: RunResult) -> Self | None:
+        """Return the suppositions that a run calls for, beginning with the longest wait."""
+        scenario = run.scenario
+        if not (tolerance.demands_majority_service(scenario) and recovers.is_enabled(scenario)):
+            return None
+        # A SimPy process would inject its faults again, with their ends.
+        if scenario.simpy or scenario.traffic is None or is_violated(run):
+            return None
+        is_generated = scenario.has_generated_faults or scenario.nemesis is not None
+        limit = _MAX_WITH_GENERATED_FAULTS if is_generated else _MAX_WITH_LISTED_FAULTS
+        waits = sorted(_waits(run, run.fault_records), reverse=True)[:limit]
+        return cls(waits) if waits else None
 
-def suppositions_of(run: RunResult) -> Iterator[Supposition]:
-    """Yield the suppositions that a finished run calls for, beginning with the longest wait."""
-    scenario = run.scenario
-    if not (tolerance.demands_majority_service(scenario) and recovers.is_enabled(scenario)):
-        return
-    # A SimPy process would inject its faults again, with their ends.
-    if scenario.simpy or scenario.traffic is None or run.verdict.verdict == "violated":
-        return
-    records = run.fault_records
-    is_generated = scenario.has_generated_faults or scenario.nemesis is not None
-    limit = _MAX_WITH_GENERATED_FAULTS if is_generated else _MAX_WITH_LISTED_FAULTS
-    for wait in sorted(_waits(run, records), reverse=True)[:limit]:
-        yield _suppose(run, records, wait.at_us)
+    def perform(self, run: RunResult, simulator: Simulator) -> Outcome:
+        """Try each supposition in its cheap form, and then in full if that fails."""
+        if simulator.probing == "never":
+            return self.skip(NEVER_EXTENDED)
+        if simulator.plan is not None or not simulator.supposes:
+            return self.skip("this run must keep its faults as they are")
+        for wait in self.waits:
+            scenario, trial = _suppose(run, run.fault_records, wait.at_us)
+            if not is_violated(simulator.run_variant(trial, run.seed, check=_check_trial)):
+                continue
+            result = simulator.run_variant(
+                scenario, run.seed, check=_check_supposition, is_shown=True
+            )
+            if is_violated(result):
+                result.original = run
+                result.metrics = run.metrics
+                result.skipped_metrics = run.skipped_metrics
+                result.situations = run.situations
+                if result.error is not None:  # a caller may see only the exception
+                    result.error.add_note(f"  note: {result.supposition}")
+                return Outcome("a supposition is violated", replacement=result)
+        return Outcome("no supposition is violated")
 
 
 def _blocking(records: Sequence[FaultRecord]) -> list[FaultRecord]:
@@ -100,6 +113,8 @@ def _waits(run: RunResult, records: Sequence[FaultRecord]) -> Iterator[_Wait]:
     assert run.scenario.traffic is not None
     timeout_us = run.scenario.traffic.options.timeout_us
     end_us = run.startup_us + run.scenario.duration_us  # without any extension
+    # A run of real processes is exempt from all demands, but must say which ones it leaves out.
+    find_core = tolerance.find_core if run.on == "simulator" else tolerance.reachable_majority
     blocking = _blocking(records)
     changes_us = {record.began_us for record in blocking}
     changes_us |= {min(end_us, r.ended_us) for r in blocking if r.ended_us is not None}
@@ -108,7 +123,7 @@ def _waits(run: RunResult, records: Sequence[FaultRecord]) -> Iterator[_Wait]:
         in_force = [record for record in blocking if record.is_in_force(at_us)]
         if at_us - from_us < timeout_us or all(record.ended_us is None for record in in_force):
             continue
-        core = tolerance.find_core(run, Damage.at(run, at_us, in_force))
+        core = find_core(run, Damage.at(run, at_us, in_force))
         if isinstance(core, tolerance.Core):
             length_us = _unserved_us(run, core, from_us, at_us)
             if length_us >= timeout_us:
@@ -156,7 +171,6 @@ def _suppose(run: RunResult, records: Sequence[FaultRecord], at_us: int) -> Supp
         entry["bound"] = format_duration(check.parameters["bound_us"])
     raw = {key: value for key, value in original.raw.items() if key != "nemesis"}
     raw |= {"faults": serialize_plan(plan), "checks": [{recovers.NAME: entry}]}
-    # The control of the original run was about other faults.
     listed = {key: value for key, value in check.parameters.items() if key in recovers.PARAMETERS}
     scenario = replace(
         original,
@@ -164,14 +178,16 @@ def _suppose(run: RunResult, records: Sequence[FaultRecord], at_us: int) -> Supp
         faults=plan,
         nemesis=None,
         checks=(replace(check, parameters=listed),),
+        control=ControlFinding(),  # the control of the original run was about other faults
         completion=None,
         takes_measures=False,
     )
     trial = replace(scenario, metrics=(), sometimes={})
     if not original.kinds.callers:  # the load of `protocol: client` depends on the duration
         trial_us = min(original.duration_us, calm_us - run.startup_us + 1)
-        bound = {"bound_us": listed.get("bound_us") or tolerance.default_bound_us(original)}
-        trial = tolerance.with_parameters(replace(trial, duration_us=trial_us), bound)
+        bound_us = listed.get("bound_us") or tolerance.default_bound_us(original)
+        bounded = replace(check, parameters={**listed, "bound_us": bound_us})
+        trial = replace(trial, duration_us=trial_us, checks=(bounded,))
     return Supposition(scenario, trial)
 
 

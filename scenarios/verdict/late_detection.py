@@ -7,20 +7,45 @@ the check is inconclusive. Few seeds are like that, so only those run again, for
 
 from __future__ import annotations
 
-from dataclasses import replace
-from typing import TYPE_CHECKING
+from dataclasses import dataclass, replace
+from functools import partial
+from typing import Self
 
 from splitbrain.scenarios.checks.rounding import round_up
+from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.scenarios.verdict.conclusion import check_with
+from splitbrain.scenarios.verdict.experiment import Experiment, Outcome, is_violated
+from splitbrain.scenarios.verdict.recovery_probe import RecoveryProbe, RelapseProbe
+from splitbrain.scenarios.verdict.simulator import Simulator
+from splitbrain.scenarios.verdict.transaction_probe import TransactionProbe
 from splitbrain.sim.check.detector_timing import DETECTION_TIME
 from splitbrain.sim.check.result import Unknown
 from splitbrain.sim.units import format_duration
 
-if TYPE_CHECKING:
-    from splitbrain.scenarios.model import Scenario
-    from splitbrain.scenarios.runs.result import RunResult
-
 TIMEOUT_PER_GAP = 3.3
 """One gap between heartbeats raises phi's default timeout to at most this multiple of the gap."""
+
+
+@dataclass
+class LongerRun(Experiment):
+    """Replaces the run by one of the ``longer`` scenario."""
+
+    name = "longer-run"
+    longer: Scenario
+
+    @classmethod
+    def owed_by(cls, run: RunResult) -> Self | None:
+        """Return the experiment if the run has ended before an excused detection."""
+        longer = lengthened_for_detection(run)
+        return None if longer is None else cls(longer)
+
+    def perform(self, run: RunResult, simulator: Simulator) -> Outcome:
+        """Run the seed again, for longer."""
+        check = partial(check_with, (RecoveryProbe, RelapseProbe, TransactionProbe))
+        result = simulator.run_variant(self.longer, run.seed, check=check, is_shown=True)
+        duration = format_duration(self.longer.duration_us)
+        return Outcome(f"the run was repeated with a duration of {duration}", replacement=result)
 
 
 def lengthened_for_detection(run: RunResult) -> Scenario | None:
@@ -28,7 +53,7 @@ def lengthened_for_detection(run: RunResult) -> Scenario | None:
     scenario = run.scenario
     if not (scenario.from_auto_nemesis and scenario.release.reruns_for_late_detection):
         return None
-    if any(result.verdict == "violated" for _, result in run.checks):
+    if is_violated(run):
         return None
     deadlines_us = [
         result.due_us or 0

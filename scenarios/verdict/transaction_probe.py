@@ -2,8 +2,8 @@
 
 Suppose that a participant keeps the locks of a transaction that a partition has aborted. All nodes
 agree on every outcome, and transactions on other keys go on committing, so no other check notices.
-We therefore simulate the seed again, and continue it once the faults are over. For each set of keys
-that the run has used, a transaction is then tried until it commits or the bound has passed:
+We therefore continue the run until the faults are over. For each set of keys that it has used, a
+transaction is then tried until it commits or the bound has passed:
 
     VIOLATED: recovers: each type of operation succeeds again once no fault prevents it
       n1 cannot commit a transaction on n2/k8, n3/k8, although …
@@ -20,9 +20,9 @@ that never commits across nodes must not pass on its local transactions.
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, NamedTuple
+from functools import cached_property
+from typing import TYPE_CHECKING, Any, NamedTuple, Self
 
 from splitbrain._runtime.text import join_first, join_with_and
 from splitbrain.protocols.values import MINUTE, MS, NodeId
@@ -34,29 +34,22 @@ from splitbrain.scenarios.checks.owed_transactions import (
     decision_timeouts_us,
     exclusions,
 )
+from splitbrain.scenarios.checks.tolerance import demands_commits
 from splitbrain.scenarios.checks.violation_kinds import error_as_violation
-from splitbrain.scenarios.model import Scenario
-from splitbrain.scenarios.recovery_probe import (
-    Body,
-    Execute,
-    Simulation,
-    copy_measurements,
-    silence,
-    without_checks,
-)
+from splitbrain.scenarios.runs.caveats import Caveat
 from splitbrain.scenarios.runs.fault_entries import name_fault
 from splitbrain.scenarios.runs.result import SERVICE_RESUMES, RunResult
+from splitbrain.scenarios.verdict.experiment import NEVER_EXTENDED, Experiment, Outcome, is_violated
+from splitbrain.scenarios.verdict.simulator import Simulation, Simulator, without_checks
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.cluster import Cluster, OperationRecord
 from splitbrain.sim.cluster.node import RunError
+from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.node_lists import format_nodes
 from splitbrain.sim.units import format_duration
 
 if TYPE_CHECKING:
     from splitbrain.sim.check.result import Result
-
-ExecuteWithoutFaults = Callable[[Scenario, int, Body], RunResult]
-"""Sets up a run of a scenario and a seed, passes it to a function and closes it."""
 
 # If an attempt commits with probability p, all retries fail and all controls commit with
 # probability (1 - p)^12 * p^12, which is below one in ten million for every p.
@@ -83,81 +76,79 @@ class _Extension(NamedTuple):
     error: RunError | None
 
 
-def probe_transactions(
-    run: RunResult, execute: Execute, execute_without_faults: ExecuteWithoutFaults
-) -> RunResult:
-    """Return the extended copy of a finished run if that is violated, and else the run."""
-    if run.verdict.verdict == "violated" or not run.history:
-        return run
-    end_us = run.startup_us + run.scenario.duration_us
-    if why := next(exclusions(run, latest_us=end_us + MINUTE), ""):
-        return _unchecked(run, why)
-    with silence():
-        return TransactionProbe(run, execute, execute_without_faults).conclude()
+class TransactionProbe(Experiment):
+    """Tries late transactions after the run ``first``, which had ``delivered_count`` messages."""
 
+    name = "late-transactions"
+    is_extension = True
+    doubt = "a key may have stayed locked"
 
-def _unchecked(run: RunResult, why: str) -> RunResult:
-    run.probe_summary = f"service was not checked, because {why}"
-    run.is_recovery_probed = False
-    return run
-
-
-class TransactionProbe:
-    """Tries late transactions in a copy of the run ``first``."""
-
-    def __init__(
-        self, first: RunResult, execute: Execute, execute_without_faults: ExecuteWithoutFaults
-    ) -> None:
+    def __init__(self, first: RunResult) -> None:
         self.first = first
-        self.delivered_count: int = (first.probe or first.cluster).delivered_count
-        self._execute = execute
-        self._execute_without_faults = execute_without_faults
-        processes = (first.cluster.nodes[node].process for node in first.scenario.nodes)
-        self._timeouts_us = max(map(decision_timeouts_us, processes))
-        default_bound_us = max(MINUTE, _TIMEOUTS_IN_BOUND * self._timeouts_us)
-        self._bound_us = recovers.listed_bound_us(first.scenario) or default_bound_us
+        self.delivered_count = first.cluster.delivered_count
+        self.start_us = first.startup_us + first.scenario.duration_us
+        self._extension = _Extension(0, "", 0, [], None)
+        self._is_continued = False  # whether the run itself is being extended, and not a copy
 
-    def conclude(self) -> RunResult:
-        """Return the extended copy if it is violated, and else the run with our findings."""
-        first = self.first
-        _, extension = self._simulate(bare=without_checks(first.scenario))
-        if not (extension.failures or extension.error):
-            self._record_pass(extension)
-            return first
-        if extension.failures and not self._commits_in_new_clusters(extension.failures[-1]):
-            self._record_failed_control(extension.failures[-1])
-            return first
+    @cached_property
+    def _timeouts_us(self) -> int:
+        nodes = self.first.cluster.nodes
+        return max(decision_timeouts_us(nodes[name].process) for name in self.first.scenario.nodes)
 
-        result, extension = self._simulate(bare=None)  # with the caller's trace and hook
-        result.scenario = first.scenario
-        result.checks = list(first.checks)
+    @cached_property
+    def _bound_us(self) -> int:
+        default_us = max(MINUTE, _TIMEOUTS_IN_BOUND * self._timeouts_us)
+        return recovers.listed_bound_us(self.first.scenario) or default_us
+
+    @classmethod
+    def owed_by(cls, run: RunResult) -> Self | None:
+        """Return the probe if two-phase commit has had transactions under ``tolerates: auto``."""
+        scenario = run.scenario
+        if not demands_commits(scenario) or recovers.listed_bound_us(scenario) == recovers.OFF:
+            return None
+        return cls(run) if run.history and not is_violated(run) else None
+
+    def perform(self, run: RunResult, simulator: Simulator) -> Outcome:
+        """Extend the run, and replace it by the longer one if that is violated."""
+        self.first = run  # an earlier extension may have replaced it
+        if simulator.probing == "never":
+            return self.skip(NEVER_EXTENDED)
+        if why := next(exclusions(run, latest_us=self.start_us + MINUTE), ""):
+            return Outcome(why, "skipped", Caveat.unchecked_service(why))
+
+        self._is_continued = simulator.probing != "copy" and simulator.can_snapshot(run)
+        simulator.extend(run, self, "snapshot" if self._is_continued else "bare-copy")
+        self._is_continued = False
+        failures = self._extension.failures
+        if not (failures or self._extension.error):
+            return self._record_pass(self._extension)
+        if failures and not self._commits_in_new_clusters(failures[-1], simulator):
+            return self._record_failed_control(failures[-1])
+
+        result = simulator.extend(run, self, "copy")
         result.probe = self
-        copy_measurements(first, result)
-        if extension.error is not None:
-            result.error = extension.error
-            result.checks = [error_as_violation(extension.error, result.end_us)]
-        elif extension.failures:
-            recovers.set_result(result, self._violation(result, extension))
-        else:  # the protocol is not deterministic, which the first run has reported
-            return first
-        return result
+        if (error := self._extension.error) is not None:
+            result.error = error
+            result.checks = [error_as_violation(error, result.end_us)]
+            return Outcome("a longer run raises an exception", replacement=result)
+        if not self._extension.failures:
+            return Outcome("the protocol is not deterministic")  # the first run has reported that
+        recovers.set_result(result, self._violation(result, self._extension))
+        return Outcome("in a longer run, a transaction never commits", replacement=result)
 
     # -- the extension --------------------------------------------------------------------
 
-    def _simulate(self, bare: Scenario | None) -> tuple[RunResult, _Extension]:
-        extensions = []
+    def continue_run(self, simulation: Simulation, result: RunResult) -> None:
+        """End the faults, try the transactions, and update the result."""
+        if self._is_continued:
+            for node in simulation.cluster.nodes.values():
+                node.watch = None  # as in a bare copy, so that a campaign's coverage is the run's
+        self._extension = self._try_transactions(simulation)
+        later = simulation.result()
+        result.end_us, result.unstored, result.plan = later.end_us, later.unstored, later.plan
 
-        def body(run: Simulation) -> RunResult:
-            extensions.append(self._extend(run))
-            return run.result()
-
-        return self._execute(body, bare=bare), extensions[-1]
-
-    def _extend(self, run: Simulation) -> _Extension:
+    def _try_transactions(self, run: Simulation) -> _Extension:
         cluster = run.cluster
-        cluster.start()
-        run.finish_startup()
-        cluster.run_until(self.first.startup_us + self.first.scenario.duration_us)
         run.stop_faults_and_invariants()
         run.end_background_faults()
         ends_us = (record.over_us or 0 for record in run.result().fault_records)
@@ -205,10 +196,10 @@ class TransactionProbe:
             wait_us *= 2
         cluster.run_until(call.invoked_us + wait_us)
 
-    def _commits_in_new_clusters(self, failed: OperationRecord) -> bool:
+    def _commits_in_new_clusters(self, failed: OperationRecord, simulator: Simulator) -> bool:
         scenario = replace(without_checks(self.first.scenario), workload=())
 
-        def body(run: Simulation) -> RunResult:
+        def script(run: Simulation) -> RunResult:
             cluster = run.cluster
             try:
                 cluster.start()
@@ -221,32 +212,34 @@ class TransactionProbe:
             return run.result()
 
         seeds = range(self.first.seed, self.first.seed + _CONTROLS)
-        controls = (self._execute_without_faults(scenario, seed, body) for seed in seeds)
+        controls = (
+            simulator.run_variant(scenario, seed, script=script, plan=Plan()) for seed in seeds
+        )
         return all(not run.error and has_succeeded(run.history[-1]) for run in controls)
 
     # -- results --------------------------------------------------------------------------
 
-    def _record_pass(self, extension: _Extension) -> None:
+    def _record_pass(self, extension: _Extension) -> Outcome:
         first, excused = self.first, extension.excused
+        caveat = Caveat("service-not-owed", excused) if excused else None
         if not extension.commits:
-            first.probe_summary = excused
-            return
+            return Outcome(excused or "no transaction uses a key", caveat=caveat)
         keys = "the other keys" if excused else "the same keys"
         summary = f"in {self._describe_longer_run()}, transactions on {keys} commit"
-        first.probe_summary = f"{excused}; {summary}" if excused else summary
-        first.is_recovery_probed = True
+        text = f"{excused}; {summary}" if excused else summary
         evidence = Evidence()
         evidence.count(recovers.RECOVERS, 1)
         is_implicit = recovers.listed_bound_us(first.scenario) is None
-        recovers.set_result(first, None if is_implicit else evidence.verdict(first.probe_summary))
+        recovers.set_result(first, None if is_implicit else evidence.verdict(text))
+        return Outcome(text, caveat=caveat, is_extended=True)
 
-    def _record_failed_control(self, failed: OperationRecord) -> None:
+    def _record_failed_control(self, failed: OperationRecord) -> Outcome:
         first, owed = self.first, OwedTransactions(self.first)
         attempts = owed.similar_calls(failed)
+        finding = "a transaction on the same keys may abort even in a new cluster without faults"
         if any(map(has_succeeded, attempts)):
-            why = "a transaction on the same keys may abort even in a new cluster without faults"
-            _unchecked(first, why)
-            return
+            caveat = Caveat.unchecked_service(finding)
+            return Outcome(caveat.text, caveat=caveat)
         why = (
             f"no transaction that needs {format_nodes(owed.nodes_of(failed))} has committed: "
             f"{recovers.describe_calls(first, attempts)}. One aborts even in a new cluster without "
@@ -254,6 +247,7 @@ class TransactionProbe:
             "the refusal is correct, put `recovers: {tolerates: none}` in `checks`"
         )
         recovers.set_result(first, Evidence().lacks(SERVICE_RESUMES, why))
+        return Outcome(finding)
 
     def _describe_longer_run(self) -> str:
         """Name the extension by what it has left out, since it may not commit with that."""

@@ -10,55 +10,59 @@ A broken safety property needs no control: it convicts even if the parameters ar
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from dataclasses import replace
+from dataclasses import dataclass, replace
+from typing import Self
 
-from splitbrain.scenarios.bundled_control import CONTROL_SEEDS, as_bundled
 from splitbrain.scenarios.checks import recovers, tolerance
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.class_defaults import bundled_base
 from splitbrain.scenarios.runs.fitting_record import FAIR_BOUND, fitting_of
 from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.scenarios.verdict.bundled_control import as_bundled, run_controls
+from splitbrain.scenarios.verdict.experiment import Experiment, Outcome
+from splitbrain.scenarios.verdict.simulator import Simulator
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Result, Violated
 from splitbrain.sim.units import format_duration
-from splitbrain.sim.validation import FieldError
 
 # The predicates of these checks must be true by a deadline, which for `finally` is the run's end.
 _PREDICATES_WITH_DEADLINE = ("finally", "eventually-always")
 
 
-def withdraw_unfair_bounds(run: RunResult, simulate: Callable[[Scenario, int], RunResult]) -> None:
-    """Make each missed bound of ours inconclusive, if the bundled class misses it too.
+@dataclass
+class BoundControl(Experiment):
+    """Makes each check that is ``in_doubt`` inconclusive, if the bundled class misses it too."""
 
-    Args:
-        run: The finished run, whose ``checks`` are changed.
-        simulate: Runs a scenario with a seed, only for its verdict.
-    """
-    fitting = fitting_of(run.scenario)
-    if fitting is None or run.error is not None or not _is_subclass(run.scenario):
-        return
-    has_own_control = (recovers.NAME,) if tolerance.has_control(run.scenario) else ()
-    exempt = (*fitting.own_checks, *has_own_control)
-    in_doubt = [name for name in _missed_bounds(run) if CheckName.parse(name).id not in exempt]
-    if not in_doubt:
-        return
+    name = "bound-control"
+    in_doubt: list[str]
 
-    control = replace(as_bundled(run.scenario), faults=run.initial_plan, nemesis=None)
-    unfair: set[str] = set()
-    for seed in range(run.seed, run.seed + CONTROL_SEEDS):
-        try:
-            again = simulate(control, seed)
-        except FieldError:  # the scenario needs something that only the subclass has
-            break
-        unfair.update(name for name in _missed_bounds(again) if name in in_doubt)
-        if unfair.issuperset(in_doubt):
-            break
-    run.checks = [
-        (name, _withdrawn(run, name) if name in unfair and _is_late(name, result) else result)
-        for name, result in run.checks
-    ]
+    @classmethod
+    def owed_by(cls, run: RunResult) -> Self | None:
+        """Return the control if a subclass has missed a bound that we have set."""
+        fitting = fitting_of(run.scenario)
+        if fitting is None or run.error is not None or not _is_subclass(run.scenario):
+            return None
+        has_own_control = (recovers.NAME,) if tolerance.has_control(run.scenario) else ()
+        exempt = (*fitting.own_checks, *has_own_control)
+        in_doubt = [name for name in _missed_bounds(run) if CheckName.parse(name).id not in exempt]
+        return cls(in_doubt) if in_doubt else None
+
+    def perform(self, run: RunResult, simulator: Simulator) -> Outcome:
+        """Run the bundled class under the same faults, and change the checks of ``run``."""
+        control = replace(as_bundled(run.scenario), faults=run.initial_plan, nemesis=None)
+        unfair: set[str] = set()
+        for again in run_controls(control, run.seed, simulator):
+            unfair.update(name for name in _missed_bounds(again) if name in self.in_doubt)
+            if unfair.issuperset(self.in_doubt):
+                break
+        if not unfair:
+            return Outcome("no run of the bundled class misses the same bounds")
+        run.checks = [
+            (name, _withdrawn(run, name) if name in unfair and _is_late(name, result) else result)
+            for name, result in run.checks
+        ]
+        return Outcome(f"the bundled class too misses {', '.join(sorted(unfair))}")
 
 
 def _is_subclass(scenario: Scenario) -> bool:

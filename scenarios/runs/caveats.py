@@ -1,0 +1,20 @@
+"""What a run did not check, although its verdict may be a pass."""
+
+from __future__ import annotations
+
+from typing import Literal, NamedTuple
+
+CaveatKind = Literal["service-not-checked", "service-not-owed", "recovery-not-tested"]
+"""Nothing demanded service; only a part of it was demanded; or the run had too few late calls."""
+
+
+class Caveat(NamedTuple):
+    """Something that was not checked, and why. The ``kind`` is stable, and the ``text`` is not."""
+
+    kind: CaveatKind
+    text: str
+
+    @classmethod
+    def unchecked_service(cls, why: str) -> Caveat:
+        """Return the caveat of a run whose service was not checked."""
+        return cls("service-not-checked", f"service was not checked, because {why}")

@@ -1,0 +1,124 @@
+"""Makes sure that a changed Raft is not blamed for what the bundled one cannot do either.
+
+Suppose that a subclass stalls after a crash, on links that take 120 ms. That may be its own bug, or
+the election timeout may be too short for any Raft. A rule of thumb would have to excuse both. So we
+run the bundled class in the same scenario, as a *control*, and the violation stands only if that
+serves.
+
+The control takes several seeds, because one more random draw in the subclass elects another leader,
+which the same faults may hit harder.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, replace
+from functools import partial
+from typing import Any, Self
+
+from splitbrain.scenarios.checks import recovers, tolerance
+from splitbrain.scenarios.model import CheckSpec, ControlFinding, Scenario
+from splitbrain.scenarios.process.class_defaults import bundled_counterpart
+from splitbrain.scenarios.process.node_kinds import Kind, Kinds
+from splitbrain.scenarios.process.parameters import accepted_keys
+from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.scenarios.verdict.conclusion import check_with
+from splitbrain.scenarios.verdict.experiment import Experiment, Outcome
+from splitbrain.scenarios.verdict.recovery_probe import RecoveryProbe, RelapseProbe
+from splitbrain.scenarios.verdict.simulator import Simulator
+from splitbrain.sim.validation import FieldError
+
+_CONTROL_SEEDS = 5
+# Beyond the limits, serving within the bound can be a matter of luck. A control that needs only a
+# quarter of it in every seed makes it unlikely that a correct subclass needs all of it.
+_MARGIN = 4
+_check_recovery = partial(check_with, (RecoveryProbe, RelapseProbe))
+
+
+@dataclass
+class BundledControl(Experiment):
+    """Checks a run again if the bundled class does not confirm its violation of ``recovers``."""
+
+    name = "bundled-control"
+    bound_us: int
+
+    @classmethod
+    def owed_by(cls, run: RunResult) -> Self | None:
+        """Return the control if a changed Raft has stalled although it had a core."""
+        if dict(run.checks).get(recovers.NAME) != "violated":
+            return None
+        recovery = recovers.recovery_of(run) if tolerance.has_control(run.scenario) else None
+        return None if recovery is None or recovery.core is None else cls(recovery.bound_us)
+
+    def perform(self, run: RunResult, simulator: Simulator) -> Outcome:
+        """Let the violation stand, or replace the run by one of which less is demanded."""
+        finding = self._find_doubt(run, simulator)
+        if finding is None:
+            return Outcome("the bundled Raft serves in this scenario")
+        excused = replace(run.scenario, control=finding)
+        result = simulator.run_variant(excused, run.seed, check=_check_recovery, is_shown=True)
+        return Outcome(finding.why, replacement=result)
+
+    def _find_doubt(self, run: RunResult, simulator: Simulator) -> ControlFinding | None:
+        has_served = False
+        for again in run_controls(_control_scenario(run, self.bound_us), run.seed, simulator):
+            if again.error is not None:
+                break
+            if isinstance(tolerance.final_core(again), tolerance.Exemption):
+                continue  # a role selected other nodes, which left no core
+            if dict(again.checks).get(recovers.NAME) != "ok":
+                why = "the bundled Raft does not serve reliably in this scenario either"
+                return ControlFinding("failed", f"{why} (seed {again.seed})")
+            has_served = True
+        if has_served:
+            return None
+        return ControlFinding("impossible", "the bundled Raft cannot run this scenario")
+
+
+def run_controls(control: Scenario, first_seed: int, simulator: Simulator) -> Iterator[RunResult]:
+    """Lazily run a scenario of the bundled class with several seeds."""
+    for seed in range(first_seed, first_seed + _CONTROL_SEEDS):
+        try:
+            again = simulator.run_variant(control, seed, check=_check_recovery)
+        except FieldError:  # the scenario needs something that only the subclass has
+            return
+        yield again
+
+
+def _control_scenario(run: RunResult, bound_us: int) -> Scenario:
+    """Return the scenario in which the bundled class must serve under a run's faults."""
+    if tolerance.exceeded_limit(run):
+        bound_us //= _MARGIN
+    demand = {"bound_us": bound_us, "tolerates": tolerance.tolerance_of(run)}
+    return replace(
+        as_bundled(run.scenario),
+        faults=run.initial_plan,
+        nemesis=None,
+        checks=(CheckSpec(recovers.NAME, demand),),
+        control=ControlFinding("is-control"),
+    )
+
+
+def as_bundled(scenario: Scenario) -> Scenario:
+    """Return a seed's scenario with the bundled class in place of a subclass or a seeded bug.
+
+    The parameters stay, including the subclass's defaults, unless only the subclass has them.
+    Nothing is measured.
+    """
+    (kind,) = scenario.right
+    bundled = bundled_counterpart(kind.protocol)
+    known = accepted_keys(bundled)
+
+    def without_own(parameters: Mapping[str, Any]) -> dict[str, Any]:
+        return {key: value for key, value in parameters.items() if key in known}
+
+    return replace(
+        scenario,
+        right=Kinds((Kind("", bundled, scenario.nodes),)),
+        mistake=None,
+        parameters=without_own(scenario.parameters),
+        node_parameters={node: without_own(own) for node, own in scenario.node_parameters.items()},
+        metrics=(),
+        sometimes={},
+        takes_measures=False,
+    )

@@ -1,0 +1,122 @@
+"""Takes a run through its checks and a list of experiments, and records how each ended."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from functools import cached_property
+
+from splitbrain.scenarios.checks.dropped_logs import withdraw_if_log_was_dropped
+from splitbrain.scenarios.checks.evaluation import evaluate_checks
+from splitbrain.scenarios.checks.violation_kinds import error_as_violation
+from splitbrain.scenarios.runs.caveats import Caveat
+from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.scenarios.verdict.experiment import (
+    NOT_OWED,
+    Experiment,
+    Name,
+    Outcome,
+    is_violated,
+)
+from splitbrain.scenarios.verdict.notes import Notes
+from splitbrain.scenarios.verdict.simulator import Simulator
+from splitbrain.sim.check.result import Result
+
+
+@dataclass(frozen=True)
+class Conclusion:
+    """The verdict on a run, and how it was reached. Reading it never simulates anything.
+
+    Attributes:
+        run: The run to show. It is the one that was examined, unless an experiment has replaced it.
+        outcomes: What each experiment found, or why it was not performed.
+    """
+
+    run: RunResult
+    outcomes: Mapping[Name, Outcome]
+
+    @classmethod
+    def of(cls, run: RunResult) -> Conclusion:
+        """Return the conclusion that a run was given."""
+        assert isinstance(run.conclusion, cls), "the run has not been concluded"
+        return run.conclusion
+
+    @property
+    def verdict(self) -> Result:
+        """The combined result of all checks."""
+        return self.run.verdict
+
+    @property
+    def checks(self) -> list[tuple[str, Result]]:
+        """A (name, result) pair for each check."""
+        return self.run.checks
+
+    @cached_property
+    def caveats(self) -> tuple[Caveat, ...]:
+        """What was not checked, and why."""
+        return Notes(self.run, self.outcomes).caveats()
+
+    @cached_property
+    def notes(self) -> tuple[str, ...]:
+        """The sentences on what ``recovers`` found or left open. They include the caveats."""
+        return Notes(self.run, self.outcomes).sentences()
+
+    @property
+    def is_recovery_untested(self) -> bool:
+        """Whether the notes say only that recovery was not tested."""
+        return bool(self.notes) and Notes(self.run, self.outcomes).is_recovery_untested()
+
+
+def check_with(
+    experiments: Sequence[type[Experiment]], run: RunResult, simulator: Simulator | None
+) -> RunResult:
+    """Check a finished run, and perform those of ``experiments`` that it owes, in their order.
+
+    Return the run to show, with its ``conclusion``.
+    """
+    _evaluate(run)
+    if simulator is not None:
+        simulator.measure(run)
+
+    # One extension may change the run, so all are planned on the run as it has ended.
+    extensions = {kind: kind.owed_by(run) for kind in experiments if kind.is_extension}
+    outcomes: dict[Name, Outcome] = {}
+    for kind in experiments:
+        if kind.is_extension:
+            experiment = None if is_violated(run) else extensions[kind]
+        else:
+            if simulator is not None:
+                simulator.close()  # closing a program may add to the result
+            experiment = kind.owed_by(run)
+        outcome = outcomes[kind.name] = _perform(experiment, run, simulator)
+        if outcome.replacement is not None:
+            run = outcome.replacement
+            if run.conclusion is not None:  # a variant has had experiments of its own
+                outcomes |= Conclusion.of(run).outcomes
+
+    run.conclusion = Conclusion(run, outcomes)
+    _set_former_fields(run, outcomes)
+    return run
+
+
+def _evaluate(run: RunResult) -> None:
+    if run.error is None:
+        run.checks = evaluate_checks(run)
+    else:
+        run.checks = [error_as_violation(run.error, run.end_us)]
+    withdraw_if_log_was_dropped(run)
+
+
+def _perform(experiment: Experiment | None, run: RunResult, simulator: Simulator | None) -> Outcome:
+    if experiment is None:
+        return NOT_OWED
+    if simulator is not None:
+        return experiment.perform(run, simulator)
+    subject = "this run" if run.on == "simulator" else "a run of real processes"
+    return experiment.skip(f"{subject} cannot be extended")
+
+
+def _set_former_fields(run: RunResult, outcomes: Mapping[Name, Outcome]) -> None:
+    """Fill in the fields that released versions have instead of a conclusion."""
+    run.is_recovery_probed = any(outcome.is_extended for outcome in outcomes.values())
+    run.probe_summary = Notes(run, outcomes).late_summary

@@ -1,0 +1,110 @@
+"""Names the servers, clients and keys that have not recovered, although the service has.
+
+``recovers`` is about types of operation, because a follower may rightly refuse every request. So a
+server that refuses everything after its restart is no violation. It gets a note if it serves in a
+control: the same seed without the faults.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from contextlib import suppress
+from dataclasses import dataclass
+from typing import Literal, NamedTuple, Self
+
+from splitbrain.scenarios.checks import recovers
+from splitbrain.scenarios.checks.client_queues import answerable_calls
+from splitbrain.scenarios.checks.failed_operations import has_succeeded
+from splitbrain.scenarios.checks.recovery_period import background_faults, describe_control
+from splitbrain.scenarios.process.client_settings import ClientSettings
+from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.scenarios.verdict.conclusion import Conclusion
+from splitbrain.scenarios.verdict.experiment import Experiment, Outcome
+from splitbrain.scenarios.verdict.notes import Calls, Notes
+from splitbrain.scenarios.verdict.simulator import Simulator, without_injections
+from splitbrain.sim.history.errors import HistoryError
+from splitbrain.sim.history.from_simulation import call_to_op_key_value
+from splitbrain.sim.programs.lifecycle import CannotRun
+from splitbrain.sim.units import format_duration
+
+
+class _Subject(NamedTuple):
+    """Something that may not have recovered. A ``type`` is one type of operation on one key."""
+
+    kind: Literal["server", "caller", "key", "type"]
+    text: str
+
+
+@dataclass
+class Stranded(Experiment):
+    """Finds the subjects whose calls keep ``failing`` after ``healed_us``, but not in a control."""
+
+    name = "stranded"
+    healed_us: int
+    failing: dict[_Subject, Calls]
+
+    @classmethod
+    def owed_by(cls, run: RunResult) -> Self | None:
+        """Return the control if the service has come back, but not for every subject."""
+        if not Notes(run, Conclusion.of(run).outcomes).is_service_back():
+            return None
+        if (recovery := recovers.recovery_of(run)) is None:
+            return None
+        healed_us = recovery.healed_us
+        failing = {
+            subject: calls
+            for subject, calls in _calls_by_subject(run, healed_us).items()
+            if not any(map(has_succeeded, calls)) and _is_persistent(calls, healed_us, run.end_us)
+        }
+        return cls(healed_us, failing) if failing else None
+
+    def perform(self, run: RunResult, simulator: Simulator) -> Outcome:
+        """Run the control, and write a sentence on each subject that succeeds in it."""
+        failing, kept = self.failing, background_faults(run)
+        try:
+            again = simulator.run_variant(without_injections(run), run.seed, plan=kept)
+        except CannotRun:
+            return self.skip("the control cannot be simulated")
+        control = _calls_by_subject(again, self.healed_us)
+        named = [one for one in failing if any(map(has_succeeded, control.get(one, ())))]
+        # If a key is stranded as a whole, its single types of operation add nothing.
+        keys = [subject for subject in named if subject.kind == "key"]
+        covered = {call.id for key in keys for call in failing[key]}
+        healed = format_duration(self.healed_us)
+        details: dict[object, str] = {
+            subject: (
+                f"{subject.text} has had no success since the last fault ended at {healed} "
+                f"({recovers.describe_calls(run, failing[subject])}), although it has "
+                f"{describe_control(kept)}"
+            )
+            for subject in named
+            if subject.kind != "type" or failing[subject][0].id not in covered
+        }
+        return Outcome(f"{len(details)} of {len(failing)} succeed in the control", details=details)
+
+
+def _is_persistent(calls: Calls, healed_us: int, end_us: int) -> bool:
+    """Return whether calls failed too often, or hung too long, to blame a broken connection."""
+    waits_us = ((call.completed_us or end_us) - max(healed_us, call.invoked_us) for call in calls)
+    # A wait is too long if it covers more than half of the time after the faults.
+    return len(calls) >= recovers.MIN_FAILURES or 2 * max(waits_us) > end_us - healed_us
+
+
+def _calls_by_subject(run: RunResult, since_us: int) -> dict[_Subject, Calls]:
+    """Group the calls that ended after a time, or never, by server, client and key."""
+    servers = run.cluster.get_or_create_shared_state(ClientSettings).servers
+    traffic = run.scenario.traffic
+    clients = {*run.scenario.kinds.callers, *(traffic.names if traffic else ())}
+    groups: dict[_Subject, Calls] = defaultdict(list)
+    for call in answerable_calls(run, since_us):
+        for server in servers.get(call.id, ()):
+            groups[_Subject("server", f"server {server}")].append(call)
+        noun = "client" if call.node in clients else "node"
+        groups[_Subject("caller", f"{noun} {call.node}")].append(call)
+        with suppress(HistoryError, TypeError):
+            name, key, _ = call_to_op_key_value(call.call)
+            if key is not None:
+                groups[_Subject("key", f"the key {key!r}")].append(call)
+                groups[_Subject("type", f"{name} of the key {key!r}")].append(call)
+    servers_first = sorted(groups.items(), key=lambda group: group[0].kind != "server")
+    return dict(servers_first)
