@@ -62,6 +62,11 @@ class BatchResult(CheckedResult):
         """Each warning that runs raised: ``category``, ``message``, ``count``, first ``seed``."""
         return tuple(self.summary.get("warnings", ()))
 
+    @property
+    def caveats(self) -> tuple[Mapping[str, Any], ...]:
+        """What runs did not check: ``kind``, ``count``, and the first ``seed`` and ``text``."""
+        return tuple(self.summary.get("caveats", ()))
+
     def __bool__(self) -> bool:
         # Earlier releases returned these results and they were true, so this must not raise.
         warn_user(f"{type(self).__name__} is always true; use .passed")
@@ -69,7 +74,8 @@ class BatchResult(CheckedResult):
 
     def __repr__(self) -> str:
         verdict = self.verdict
-        return f"<{type(self).__name__} {self.many.name}: {verdict.verdict}, {verdict.why}>"
+        why = f"{verdict.why}; some have caveats" if self.caveats else verdict.why
+        return f"<{type(self).__name__} {self.many.name}: {verdict.verdict}, {why}>"
 
     def _repr_html_(self) -> str:
         from splitbrain.views.notebook_summaries import campaign_html, sweep_html

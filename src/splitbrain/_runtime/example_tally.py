@@ -53,6 +53,7 @@ class Tally:
         could_have_failed: Whether a check held in full, or the protocol has assertions of its own.
         has_foreign_examples: Whether another release drew the examples that Hypothesis has saved.
         remarks: Lines for pytest's summary that are not about this test in particular.
+        caveat_rows: For each run that was checked, what it did not check; see `CaveatCounts`.
         call_sites: What the test does with the runs that each call of ``check`` returns.
     """
 
@@ -77,6 +78,7 @@ class Tally:
     methods: MethodCoverage = field(default_factory=MethodCoverage)
     invariant_trials: Any = None
     deadlines: dict[str, set[int]] = field(default_factory=dict[str, set[int]])
+    caveat_rows: list[dict[str, Any]] = field(default_factory=list[dict[str, Any]])
     call_sites: dict[str, Any] = field(default_factory=dict[str, Any])
 
     def add(self, inconclusive: str = "") -> None:

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import gc
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import replace
 from itertools import chain, islice
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 import click
 import msgspec
@@ -72,6 +72,7 @@ def command(ctx: click.Context, run: Path, trust: bool, as_json: bool, quiet: bo
     if (shared := unpack_shared(str(run), trust=trust)) is not None:
         ctx.exit(_replay_shared(*shared, as_json=as_json, quiet=quiet))
     from splitbrain.report.assumptions import supposition_lines
+    from splitbrain.report.many_runs import note_lines
     from splitbrain.scenarios.process.command_executables import executable_changes
     from splitbrain.scenarios.runs.code_trust import importing_for
     from splitbrain.scenarios.runs.run_directory import read_run
@@ -92,7 +93,7 @@ def command(ctx: click.Context, run: Path, trust: bool, as_json: bool, quiet: bo
         verdict = replace(verdict, why=f"{again.checks[0][0]}: {verdict.why}")
     is_maelstrom = "maelstrom" in again.scenario.kinds.protocols
     has_real_randomness = _has_real_randomness(again)
-    supposition = again.supposition
+    supposition, notes = again.supposition, again.notes
     del again  # a long run takes as much memory as its trace
     gc.collect()
     found = None
@@ -102,6 +103,8 @@ def command(ctx: click.Context, run: Path, trust: bool, as_json: bool, quiet: bo
     changes = executable_changes(trace.header, recorder.header)
     is_other_version = trace.header.get("version") != recorder.header["version"]
     outcome = _outcome(found, has_changed=bool(changes) or codes[0] != codes[1] or is_other_version)
+    if outcome == "identical" and (stored.result or {}).get("verdict") == verdict.verdict:
+        notes = _stored_notes(stored.result or {})
     data = {
         "schema": SCHEMA,
         "trace": str(stored.path),
@@ -115,6 +118,7 @@ def command(ctx: click.Context, run: Path, trust: bool, as_json: bool, quiet: bo
         "digest": {"recorded": trace.digest, "replayed": recorder.digest},
         "code": {"recorded": codes[0], "current": codes[1], "same": codes[0] == codes[1]},
         "verdict": verdict.verdict,
+        **({"notes": notes} if notes else {}),
         "divergence": None if found is None else divergence_to_json(found),
     }
     what = f"{name} seed {seed}", f"{events:,} events"
@@ -128,6 +132,8 @@ def command(ctx: click.Context, run: Path, trust: bool, as_json: bool, quiet: bo
         lines.append(
             f"the verdict was {recorded_verdict}, and is now {verdict.verdict}: {verdict.why}"
         )
+    if outcome in ("identical", "same-events"):
+        lines += note_lines({"notes": notes})
     if unset:
         lines.append(f"replayed without variables that the recorded run lacked: {', '.join(unset)}")
     if has_real_randomness and outcome == "different":
@@ -139,6 +145,12 @@ def command(ctx: click.Context, run: Path, trust: bool, as_json: bool, quiet: bo
     print_result(as_json, data, lines)
     is_only_upgraded = is_other_version and outcome == "same-events" and is_same_verdict
     ctx.exit(0 if found is None or is_only_upgraded else 1)
+
+
+def _stored_notes(result: Mapping[str, Any]) -> list[str]:
+    """Return a run's own notes. A replay keeps the faults as they are, so it may check less."""
+    notes = result.get("notes")
+    return [str(note) for note in notes] if isinstance(notes, list) else []
 
 
 def _has_real_randomness(run: RunResult) -> bool:
@@ -203,6 +215,7 @@ def _replay_shared(path: Path, shared: SharedRun, *, as_json: bool, quiet: bool)
     Compare the new trace's digest with the shared digest, and return the exit code.
     """
     from splitbrain.cli.run import Settings, run_one
+    from splitbrain.report.many_runs import note_lines
     from splitbrain.scenarios.loader import load_scenario
 
     if shared.digest is None:
@@ -222,12 +235,14 @@ def _replay_shared(path: Path, shared: SharedRun, *, as_json: bool, quiet: bool)
         "identical": same,
         "digest": {"recorded": shared.digest, "replayed": again.digest},
         "verdict": again.verdict.verdict,
+        **({"notes": again.notes} if again.notes else {}),
     }
     word = coloured("ok", "IDENTICAL") if same else coloured("violated", "DIFFERENT")
     digests = f"digest {again.digest}"
     if not same:
         digests += f", but the shared run has {shared.digest}"
     lines = [f"{word}: {scenario.name} seed {seed}, {digests}", f"verdict: {again.verdict.why}"]
+    lines += note_lines(data)
     if not same and shared.version != __version__:
         lines.append("another release shared this run, so the digests differ even if no event does")
     print_result(as_json, data, lines)

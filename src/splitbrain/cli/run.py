@@ -471,7 +471,7 @@ def _run_each(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
     if totals["verdict"] == "ok" and (unchecked := [*unchecked_log_notes(scenario)]):
         totals["notes"] = [*totals.get("notes", ()), *unchecked]
     counts = {name: tally.verdicts[name] for name in ("ok", "violated", "unknown")}
-    shared_keys = ["verdict", "why", "notes", "evaluated"]
+    shared_keys = ["verdict", "why", "notes", "caveats", "evaluated"]
     data = {
         "schema": MULTI_RUN_SCHEMA,
         "scenario": scenario.name,

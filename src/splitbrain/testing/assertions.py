@@ -36,6 +36,7 @@ from splitbrain.testing.examples import outside_deadline, run_example
 from splitbrain.testing.lazy_runs import CallSite, LazyRun
 from splitbrain.testing.local_code import local_names, stable_labels
 from splitbrain.testing.messages import (
+    caveat_row,
     explained_error,
     is_reported,
     under_hypothesis,
@@ -167,6 +168,7 @@ def check(
         raise
     with outside_deadline():  # counting forks if an invariant seems unable to fail
         is_conclusive = count_example(result, tally)
+        tally.caveat_rows.append(caveat_row(result))  # a seed alone would not repeat the example
     if is_conclusive:
         return LazyRun.of(result, site)
     return _InconclusiveRun.watching(result, site, tally)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Collection, Mapping
 from dataclasses import replace
+from typing import Any
 
 from splitbrain._runtime.example_tally import OPEN, record_failed_program
 from splitbrain.report.explanation import explain
@@ -15,6 +16,8 @@ from splitbrain.scenarios import releases
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.runs.broken_rules import broken_rule_notes
 from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.scenarios.runs.unchecked_logs import unchecked_log_notes
+from splitbrain.search.campaign.caveat_fields import caveat_fields
 from splitbrain.sim.check.result import Violated
 from splitbrain.sim.units import format_duration
 from splitbrain.testing.session import is_verbose
@@ -130,3 +133,15 @@ def _format_range(bounds_us: Collection[int]) -> str:
     if shortest_us == longest_us:
         return format_duration(shortest_us)
     return f"{format_duration(shortest_us)} to {format_duration(longest_us)}"
+
+
+def caveat_row(run: RunResult) -> dict[str, Any]:
+    """Return what a run did not check, for pytest's summary."""
+    row = caveat_fields(run)
+    if run.passed:  # a campaign does not count these, since they are true of all of its seeds
+        caveats = row.setdefault("caveats", [])
+        for text in broken_rule_notes(run):
+            caveats.append({"kind": "rules-excepted", "text": text})
+        for text in unchecked_log_notes(run.scenario):
+            caveats.append({"kind": "log-not-checked", "text": text})
+    return row

@@ -32,6 +32,7 @@ from splitbrain._compat import finder
 from splitbrain._compat.keywords import translate_keywords
 from splitbrain._runtime.example_tally import OPEN, Tally, current_tally
 from splitbrain._runtime.manual import with_manual_paths
+from splitbrain.testing.caveat_summary import CaveatRows, caveat_lines
 from splitbrain.testing.session import SESSIONS, Session
 from splitbrain.testing.vacuous_seeds import REMARK, VacuousSeeds
 
@@ -99,6 +100,7 @@ def pytest_configure(config: pytest.Config) -> None:
     config.add_cleanup(SESSIONS.pop)  # type: ignore[arg-type]
     config.stash[_VACUOUS] = VacuousSeeds(_SEED)
     config.pluginmanager.register(config.stash[_VACUOUS])
+    config.pluginmanager.register(CaveatRows())
 
 
 def pytest_report_header(config: pytest.Config) -> str:
@@ -219,6 +221,7 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
             tolerated_vacuous_runs,
         )
         from splitbrain.testing.fixtures import ScenarioRunner
+        from splitbrain.testing.messages import caveat_row
 
         __tracebackhide__ = True
         current_tally(MARK).add()
@@ -242,6 +245,7 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
             if number == seeds[0] or not result.passed:
                 # Avoid the record_property fixture, which warns under the default junit_family.
                 request.node.user_properties.extend(runs.properties(result).items())
+            current_tally(MARK).caveat_rows.append({"seed": number, **caveat_row(result)})
             if not must_pass:
                 return result
             vacuous_seeds = request.config.stash[_VACUOUS]
@@ -347,13 +351,14 @@ def pytest_runtest_call(item: pytest.Item) -> None:
 
 
 def pytest_terminal_summary(terminalreporter: Any) -> None:
-    """Say which faults the tests that passed have not tried, and print each remark once."""
+    """Say what the tests that passed have not tried or checked, and print each remark once."""
     lines = [
         f"splitbrain: {report.nodeid.partition('[')[0]} has not tried {text}"
         for report in terminalreporter.stats.get("passed", ())
         for name, text in getattr(report, "user_properties", ())
         if name == _NOT_TRIED
     ]
+    lines += caveat_lines(terminalreporter.stats.get("passed", ()))
     lines += (
         f"splitbrain: {text}"
         for reports in terminalreporter.stats.values()

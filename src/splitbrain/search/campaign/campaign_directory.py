@@ -346,9 +346,17 @@ def _relative_cwd(path: Path) -> str | None:
 
 def _is_complete(row: Row) -> bool:
     """Return whether a stored row has all its fields. Seeds with corrupt rows are rerun."""
-    return all(isinstance(row.get(name), kind) for name, kind in _FIELDS.items()) and all(
-        isinstance(failure, dict) and {"kind", "why"} <= failure.keys()
-        for failure in row["failures"]
+    return (
+        all(isinstance(row.get(name), kind) for name, kind in _FIELDS.items())
+        and _all_have(row["failures"], "kind", "why")
+        and _all_have(row.get("caveats", []), "kind", "text")
+    )
+
+
+def _all_have(entries: object, *keys: str) -> bool:
+    """Return whether ``entries`` is a list of mappings that have these keys."""
+    return isinstance(entries, list) and all(
+        isinstance(entry, dict) and {*keys} <= entry.keys() for entry in entries
     )
 
 

@@ -18,6 +18,8 @@ A row is one line of ``seeds.jsonl``, with these keys::
                              failed, the guarantee that broke later or "", and the flags
                              disjoint_quorums and is_only_failure
     deaths                   what the first thread and the first one-shot client died of, if any
+    caveats                  what the run did not check, each with kind and text; the next three
+                             keys are counted as caveats too
     compacted                true if ``raft-logs`` held by assuming that a log has a snapshot
     stuck_follower           the note of a check of logs that held only because it has no bound
     unfair_bound             why a missed time bound was withdrawn, if one was

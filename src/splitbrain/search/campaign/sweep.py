@@ -26,6 +26,7 @@ from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.reading.graphs import names_graph
 from splitbrain.scenarios.reading.overrides import format_setting, format_settings, with_overrides
 from splitbrain.scenarios.runs.code_digest import code_digest, modules_named
+from splitbrain.search.campaign.caveat_fields import CAVEAT_FIELDS
 from splitbrain.search.campaign.errors import CampaignError as CampaignError
 from splitbrain.search.campaign.errors import check_empty as check_empty
 from splitbrain.search.campaign.job_runner import SEED_S, run_jobs
@@ -59,8 +60,7 @@ ROW_FIELDS = (
         "excepted",
         "broken_rules",
         "ignored",
-        "compacted",
-        "stuck_follower",
+        *CAVEAT_FIELDS,
         "is_fault_free",
         "evaluated",
         "nemesis",

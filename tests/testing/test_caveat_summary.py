@@ -1,0 +1,51 @@
+"""Pytest's summary says what the tests that passed have not checked."""
+
+import pytest
+
+from tests.testing.pytest_process import run_pytest
+
+pytestmark = pytest.mark.slow
+
+USER = """
+import pytest
+from hypothesis import given, strategies
+from splitbrain.testing import check
+
+CHECKED = {
+    "protocol": "raft",
+    "nodes": 3,
+    "duration": "1500ms",
+    "traffic": {"clients": 1, "think": "50ms"},
+    "faults": [{"at": "500ms", "crash": "n1"}],
+    "checks": ["replicated-log", {"recovers": {"tolerates": "auto"}}],
+}
+UNCHECKED = {**CHECKED, "link": {"latency": "5ms", "bandwidth": "1Gbit/s"}}
+
+@pytest.mark.splitbrain(seeds=[4, 2, 3])
+def test_seeds(simulate, splitbrain_seed):
+    simulate(CHECKED if splitbrain_seed == 3 else UNCHECKED)
+
+@given(strategies.booleans())
+def test_examples(is_checked):
+    check(CHECKED if is_checked else UNCHECKED, seed=1)
+
+def test_excepted():
+    rule = "committed entries are on a majority"
+    check({**CHECKED, "checks": [{"replicated-log": {"except": [rule]}}]}, seed=1)
+
+def test_checked(simulate):
+    simulate(CHECKED)
+"""
+
+
+@pytest.mark.parametrize("options", [[], ["-n", "1"]], ids=["one process", "xdist"])
+def test_summary_counts_the_runs_of_each_test_without_a_warning(tmp_path, options):
+    (tmp_path / "test_user.py").write_text(USER)
+    result = run_pytest(tmp_path, "-q", "-W", "error", *options)
+    assert result.returncode == 0, result.stdout
+    prefix = "splitbrain: test_user.py::"
+    lines = [line for line in result.stdout.splitlines() if line.startswith(prefix)]
+    examples, excepted, seeds = (line.removeprefix(prefix) for line in lines)
+    assert examples.startswith("test_examples: in 1 of 2 runs, service")
+    assert excepted.startswith("test_excepted: in 1 of 1 run, replicated-log did not check")
+    assert seeds.startswith("test_seeds: in 2 of 3 runs (first seed 2), service")
