@@ -6,9 +6,10 @@ import errno
 import os
 import signal
 import socket
+import sys
 import threading
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import ExitStack, contextmanager, nullcontext, suppress
+from contextlib import ExitStack, contextmanager, nullcontext, redirect_stdout, suppress
 from dataclasses import dataclass, replace
 from http import HTTPStatus
 from pathlib import Path
@@ -363,7 +364,8 @@ def _saved_room(
         except OSError as error:  # keep serving
             note(f"splitbrain: cannot write {folder}: {error.strerror or error}")
 
-    with _lock_session(folder):
+    # Two threads that hide the output of their reruns may restore it in the wrong order.
+    with _lock_session(folder), redirect_stdout(sys.stdout):
         is_resumed = _resume_session(keeper, session)
         keep(session)
         room = Room(session, keep, stop_us, guiding, playground)

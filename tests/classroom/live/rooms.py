@@ -51,3 +51,18 @@ def room_of(name):
 
 def act(room, action, us):
     room.do({"do": "act", "act": action, "us": us, "run": room.state()["run"]})
+
+
+def wait_for_state(room, key):
+    """Follow a room as a page does, until a flag of its state is true."""
+    known = {}
+    while not room.state()[key]:
+        news = room.news(known, timeout_s=120)
+        assert news, f"the room's state has no {key}"
+        known |= {topic: serial for topic, (serial, _) in news.items()}
+
+
+def final_result(room):
+    """Return the result that a page shows once the room's run is over."""
+    wait_for_state(room, "over")
+    return room.data().page.about["result"]

@@ -143,3 +143,24 @@ def test_a_lesson_and_its_exercise_begin_with_their_guides() -> None:
     for more in ({}, {"exercise": True}):
         page = ask(Lab(), do="lesson", name="failure-models", **more)["page"]
         assert page.startswith("<!doctype html>")
+
+
+@pytest.mark.slow
+def test_a_search_counts_the_seeds_with_a_caveat() -> None:
+    """No service is demanded of servers with a limited bandwidth while a crash lasts."""
+    scenario = """
+    protocol: raft
+    nodes: 3
+    link: {latency: 2ms, bandwidth: 100Mbit/s}
+    traffic: {clients: 1, think: 100ms}
+    faults: [{at: 100ms, crash: n3}]
+    nemesis: auto
+    assumptions: {crashes: none}
+    time_scale: 50ms
+    checks: [replicated-log, {recovers: {tolerates: auto}}]
+    duration: 2s
+    seeds: [1, 2]
+    """
+    done = ask(Lab(), do="run", scenario=scenario)
+    assert done["verdict"] == "ok", done
+    assert any("2 of 2 runs" in note and "not checked" in note for note in done["notes"])

@@ -12,12 +12,11 @@ from itertools import takewhile
 
 import msgspec
 
-from splitbrain.scenarios.checks.dropped_logs import withdraw_if_log_was_dropped
-from splitbrain.scenarios.checks.evaluation import evaluate_checks
 from splitbrain.scenarios.checks.metrics import measure
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runner import ActiveRun, begin
 from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.scenarios.verdict import conclude
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.node import RunError
 from splitbrain.sim.cluster.recorder import Recorder
@@ -117,15 +116,17 @@ class BranchRun:
         """Return the time of an event in µs, or -1 for a negative event id."""
         return -1 if event < 0 else int(_decode(self.lines()[event])["t"])
 
-    def result(self, *, checked: bool) -> RunResult:
+    def result(self, *, checked: bool, scenario: Scenario | None = None) -> RunResult:
         """Return the result of the run so far.
 
-        If ``checked`` is true, also run the checks and compute the metrics.
+        If ``checked`` is true, also run the checks and compute the metrics. An experiment that the
+        run calls for is not performed, and so becomes a caveat. ``scenario`` replaces the run's
+        own, and must give the same events.
         """
         found = self._run.result()
+        found.scenario = scenario or found.scenario
         if checked:
-            found.checks = evaluate_checks(found)
-            withdraw_if_log_was_dropped(found)
+            conclude(found, simulator=None)
             found.metrics = measure(found)
         return found
 

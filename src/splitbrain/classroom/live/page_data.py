@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 
 from splitbrain.classroom.live.branch_simulation import BranchRun
 from splitbrain.classroom.live.session import Branch, Session
+from splitbrain.classroom.live.verdicts import LiveVerdict
 from splitbrain.report.run_timeline.record import RunRecord, record_run
 from splitbrain.scenarios.checks.guarantees import check_so_far
 from splitbrain.scenarios.runs.result import RunResult
@@ -46,13 +47,21 @@ class RunSnapshot(NamedTuple):
     narration: Sequence[Mapping[str, Any]] | None = None
     guarantees: Guarantees | None = None
     record: RunRecord | None = None
+    verdict: LiveVerdict | None = None
 
     @classmethod
-    def of(cls, session: Session, growing: GrowingPage) -> RunSnapshot:
-        """Take a snapshot of the session's current run."""
+    def of(
+        cls,
+        session: Session,
+        growing: GrowingPage,
+        verdict: LiveVerdict | None = None,
+        *,
+        awaits_verdict: bool = False,
+    ) -> RunSnapshot:
+        """Take a snapshot of the session's current run, which is in progress until its verdict."""
         course = session.course
         lines = (next(iter(course.recorder.lines())), *course.lines())
-        whole = course.over and not course.error
+        whole = course.over and not course.error and not awaits_verdict
         # A completed run has these from its trace and result.
         narration = None
         guarantees = None
@@ -64,8 +73,8 @@ class RunSnapshot(NamedTuple):
             # An error may have left the nodes in a state that the checks cannot read.
             with suppress(Exception) if course.error else nullcontext():
                 guarantees = guarantees_so_far(check_so_far(run))
-        until_us = course.until_us
-        return cls(session.branch, course, lines, until_us, whole, narration, guarantees, record)
+        branch, until_us = session.branch, course.until_us
+        return cls(branch, course, lines, until_us, whole, narration, guarantees, record, verdict)
 
     def payload(
         self, version: int, run: int, guiding: GuideFactory | None, growing: GrowingPage
@@ -85,8 +94,12 @@ class RunSnapshot(NamedTuple):
                     self.lines, end_us, self.narration, self.guarantees, self.record
                 )
             return LivePayload(version, run, page, None, None)
-        result = self.course.result(checked=True)
+        if self.verdict is None:  # a lesson is about this run alone
+            result = self.course.result(checked=True)
+            explained = explained_result(result)
+        else:
+            result, explained = self.verdict.run, self.verdict.to_json()
         guide, finding = (None, None) if guiding is None else guiding(self.branch, result)
         trace = b"".join((*self.lines, self.course.recorder.footer_line(result.end_us)))
-        page = page_data(Source(trace, explained_result(result), record=record_run(result)))
+        page = page_data(Source(trace, explained, record=record_run(result)))
         return LivePayload(version, run, page, guide, finding)

@@ -105,6 +105,7 @@ class Session:
         self.given = scenario
         """The scenario as it was given, before `pin_scenario`."""
         first = Branch("as written", self.origin_under(scenario.release))
+        self._given_raw = first.origin.raw  # a resumed session may start from other settings
         self.branches: dict[str, Branch] = {first.name: first}
         self.current = first.name
         self.look: dict[str, Any] = {}
@@ -129,6 +130,13 @@ class Session:
     def course(self) -> BranchRun:
         """The current branch's run, which may be incomplete."""
         return self._run_of(self.current)
+
+    def scenario_to_check(self) -> Scenario:
+        """Return the scenario whose verdict the current branch has. It gives the same events."""
+        branch = self.branch
+        # Some checks demand less of a nemesis's faults than of the same faults in a list.
+        is_as_given = not branch.acts and branch.origin.raw == self._given_raw
+        return self.given.for_seed(self.seed) if is_as_given else branch.scenario
 
     def _run_of(self, name: str) -> BranchRun:
         if name not in self._runs:

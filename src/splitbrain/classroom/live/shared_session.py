@@ -14,7 +14,8 @@ a new run, so a second action with ``"run": 0`` would be refused with an `error_
 
 A page only plays recorded events. When it comes close to their end, it sends ``{"do": "run",
 "until": …}``. A worker thread then advances the run in small time slices, releasing the lock
-between them.
+between them. Once the run has ended, that thread finds its verdict (`live.verdicts`) without the
+lock, and gives up if an action replaces the run meanwhile.
 
 The animated picture (``views/viewer/app/playground.js``) has four modes. It tells them apart by
 the data in its page: ``sb.live`` exists if a room serves the page, ``given()`` is the
@@ -40,13 +41,16 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import asdict, fields
 from typing import Any, cast
+from weakref import WeakKeyDictionary
 
+from splitbrain.classroom.live.branch_simulation import BranchRun
 from splitbrain.classroom.live.export import branch_summary
 from splitbrain.classroom.live.page_data import GuideFactory, LivePayload, RunSnapshot
 from splitbrain.classroom.live.playground_commands import PlaygroundCommands
 from splitbrain.classroom.live.playgrounds import Playground
 from splitbrain.classroom.live.quiz_answers import Answers, Disclosures
 from splitbrain.classroom.live.session import Session
+from splitbrain.classroom.live.verdicts import LiveVerdict
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import MS, SECOND
 from splitbrain.scenarios.process.parameter_types import written_name
@@ -130,6 +134,10 @@ class Room:
         self._packed: LivePayload | None = None
         self._growing = GrowingPage()
         self._working = 0  # number of slow commands in progress
+        # An action makes a new run, which therefore cannot get the verdict of the one before.
+        self._verdicts: WeakKeyDictionary[BranchRun, LiveVerdict] = WeakKeyDictionary()
+        # Experiments hide the process's output, so they wait until the URLs have been printed.
+        self._has_viewer = False
         self._run_ahead(0)
         self._worker = threading.Thread(target=self._work, name="run on", daemon=True)
         self._worker.start()
@@ -178,14 +186,53 @@ class Room:
     def _work(self) -> None:
         while True:
             with self._lock:
-                self._lock.wait_for(lambda: self._closed or self._unfinished())
+                self._lock.wait_for(lambda: self._closed or self._has_work())
                 if self._closed:
                     return
-                course = self.session.course
-                course.run_to(min(self._stop_us, course.until_us + SLICE_US))
-                if not self._unfinished():
-                    self._publish()
+            self._step()
             time.sleep(LOCK_YIELD_S)
+
+    def _has_work(self) -> bool:
+        if self._is_checking():
+            return self._has_viewer
+        return self._unfinished() or self._awaits_verdict()
+
+    def _awaits_verdict(self) -> bool:
+        """Return whether the run has ended without its final verdict. A lesson has its own."""
+        course = self.session.course
+        if self._guiding is not None or not course.over or course.error:
+            return False
+        return course not in self._verdicts or not self._verdicts[course].is_final
+
+    def _is_checking(self) -> bool:
+        """Return whether the run's own checks are done, and its verdict needs further runs."""
+        return self._awaits_verdict() and self.session.course in self._verdicts
+
+    def _step(self) -> None:
+        """Simulate the next time slice, or take the next step towards the verdict."""
+        with self._lock:
+            course = self.session.course
+            if self._unfinished():
+                course.run_to(min(self._stop_us, course.until_us + SLICE_US))
+                if not self._unfinished() and not self._awaits_verdict():
+                    self._publish()
+                return
+            if not self._awaits_verdict():
+                return
+            scenario, verdict = self.session.scenario_to_check(), self._verdicts.get(course)
+
+        def is_wanted() -> bool:
+            with self._lock:
+                return not self._closed and self.session.course is course
+
+        if verdict is None:
+            verdict = LiveVerdict.of(course, scenario)
+        else:
+            verdict = verdict.completed(is_wanted)
+        with self._lock:
+            self._verdicts[course] = verdict
+            if is_wanted():
+                self._publish()
 
     def _publish(self) -> None:
         """Publish the current run as a new version and notify the viewers."""
@@ -252,13 +299,17 @@ class Room:
         * ``until_us``: how far the run has been simulated.
         * ``stop_us``: how far it will be simulated, unless a page asks for more.
         * ``duration_us``: the scenario's end.
-        * ``over``: whether the run has ended, or has filled a playground's page.
+        * ``checking``: whether the run has ended, and further runs are deciding its verdict.
+        * ``over``: whether the run has its verdict, has raised, or has filled a playground's page.
         * ``next_end_us``: the end after the command ``continue``, or null if that is not possible.
         * ``forbidden_step``: in a rule's run, its `ForbiddenStep`; otherwise null.
         * ``error``: the exception that has stopped the run, or "".
         * ``working``: whether a slow command is in progress.
         """
         with self._lock:
+            if not self._has_viewer:
+                self._has_viewer = True
+                self._lock.notify_all()
             course, scenario = self.session.course, self.session.branch.scenario
             step = self._commands.forbidden_step()
             return {
@@ -271,7 +322,8 @@ class Room:
                 "until_us": min(course.until_us, scenario.duration_us),
                 "stop_us": self._stop_us,
                 "duration_us": scenario.duration_us,
-                "over": self._is_over(),
+                "checking": self._is_checking(),
+                "over": self._is_over() and not self._awaits_verdict(),
                 "next_end_us": self._commands.next_end_us(),
                 "forbidden_step": step and step._asdict(),
                 "error": course.error,
@@ -318,7 +370,10 @@ class Room:
                 version, run = self._version, self._run
                 if self._packed is not None and self._packed.version == version:
                     return self._packed
-                snapshot = RunSnapshot.of(self.session, self._growing)
+                verdict = self._verdicts.get(self.session.course)
+                snapshot = RunSnapshot.of(
+                    self.session, self._growing, verdict, awaits_verdict=self._awaits_verdict()
+                )
             self._packed = snapshot.payload(version, run, self._guiding, self._growing)
             if self._packed.guide is not None:
                 with self._lock:

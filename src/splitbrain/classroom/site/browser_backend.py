@@ -11,7 +11,7 @@ replies have these keys, where ``page`` is the viewer's HTML:
 | command | reply |
 |---|---|
 | ``check`` | ``name``, ``seed`` |
-| ``run`` | those, and ``verdict``, ``why``, ``digest``, ``evaluated``, ``report``, ``page`` |
+| ``run`` | also ``verdict``, ``why``, ``notes``, ``digest``, ``evaluated``, ``report``, ``page`` |
 | ``grade`` | ``verdict``, ``why``, ``digest``, ``seed``, ``report``, ``page``, ``picture`` |
 | ``source`` | ``files``, the text of each by its path |
 | ``copy`` | ``scenario`` and ``protocol``, for the two editors |
@@ -42,8 +42,9 @@ from importlib import import_module
 from io import StringIO
 from itertools import islice
 from traceback import walk_tb
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
+from splitbrain._runtime.caveat_counts import CaveatCounts
 from splitbrain._runtime.error_attribution import innermost
 from splitbrain.classroom.activity_summary import format_activity
 from splitbrain.classroom.site.protocol_source import editable_copy, source_files
@@ -55,8 +56,9 @@ from splitbrain.scenarios.model import AUTO
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.releases import KEY, release_overrides
-from splitbrain.scenarios.runner import run_scenario
+from splitbrain.scenarios.runner import ScenarioSimulator, run_scenario
 from splitbrain.scenarios.runs.code_shipping import install_sources
+from splitbrain.scenarios.verdict import name_stranded
 from splitbrain.sim.cluster.node import RunError
 from splitbrain.sim.validation import FieldError, format_value_for_error
 from splitbrain.views.viewer.page import page
@@ -81,6 +83,14 @@ class LabInputError(Exception):
     def __init__(self, *places: dict[str, Any]) -> None:
         self.places = places
         super().__init__("; ".join(str(place["text"]) for place in places))
+
+
+class _Search(NamedTuple):
+    """The seed to show, the words before its verdict's reason, and the caveats of all seeds."""
+
+    seed: int
+    heading: str = ""
+    notes: tuple[str, ...] = ()
 
 
 class _Output(StringIO):
@@ -146,58 +156,65 @@ class Lab:
         Without a ``seed``, a scenario with ``nemesis: auto`` is searched for one that fails. The
         verdict is sent to the page first, before the metrics and the viewer are ready.
         """
-        read, searched = load_user_scenario(scenario, protocol, version), ""
+        read = load_user_scenario(scenario, protocol, version)
+        search = _Search(read.seeds[0] if seed is None else seed)
         if read.nemesis == AUTO:
             # The pilot's output shows while it runs, since it may never end, and is then removed.
             read.for_seed(read.seeds[0])
             self._notify(told="clear")
             if seed is None:
-                seed, searched = self._search(read)
-        run = self._run(read, read.seeds[0] if seed is None else seed)
+                search = self._search(read)
+        run = self._run(read, search.seed)
         verdict = run.verdict
-        about: dict[str, Any] = {"verdict": verdict.verdict, "why": searched + verdict.why}
+        about: dict[str, Any] = {"verdict": verdict.verdict, "why": search.heading + verdict.why}
         about |= {"digest": run.digest, "seed": run.seed, "name": read.name}
+        about["notes"] = [*run.notes, *search.notes]
         about["evaluated"] = format_activity(run.checks) if run.passed else []
         self._notify(told="verdict", **about)
         bare = replace(read, checks=(), metrics=())
         others = (run_scenario(bare, other, trace=False) for other in further_seeds(read, run.seed))
-        asked_for = run.original or run  # a supposition has the metrics of the run that it replaced
+        # A supposition has the metrics of the run that it replaced.
+        asked_for = run if run.original is None else run.original
         asked_for.scenario = read.for_seed(run.seed)
         with redirect_stdout(_Output(len)):  # discard the output of the other seeds
             run.metrics = measure(asked_for, others)
         lines = "\n".join(report(run, "RUN"))
         return {**about, "report": re.sub(r"\x1b\[;[0-9]*m", "", lines), "page": page(run)}
 
-    def _search(self, scenario: Scenario) -> tuple[int, str]:
+    def _search(self, scenario: Scenario) -> _Search:
         """Choose the first seed that fails, or else one that passes, and describe the search."""
         bare, events = replace(scenario, metrics=()), 0
         passed: dict[int, bool] = {}
+        caveats = CaveatCounts()
         for seed in islice(scenario.seeds, MAX_SEEDS):
             self._notify(told="seed", seed=seed)
             with redirect_stdout(_Output(len)):
                 run = run_scenario(bare, seed, trace=False, raises=False)
             if run.error is not None or run.verdict.verdict == "violated":
-                return seed, f"in seed {seed}: "
+                return _Search(seed, f"in seed {seed}: ")
             passed[seed] = run.passed
+            caveats.add({"seed": seed, "caveats": [one._asdict() for one in run.caveats]})
             events += run.cluster.engine.events_processed
             if events >= MAX_SEARCH_EVENTS:
                 break
         shown, unknown = max(passed, key=passed.__getitem__), sum(not ok for ok in passed.values())
         if len(passed) == 1:
-            return shown, f"in seed {shown}: "
+            return _Search(shown, f"in seed {shown}: ")
+        count = f"{len(passed)} seeds"
         if 0 < unknown < len(passed):
             count = f"{len(passed) - unknown} of {len(passed)} seeds ({unknown} inconclusive)"
-            return shown, f"in {count}. Seed {shown}: "
-        return shown, f"in {len(passed)} seeds. Seed {shown}: "
+        return _Search(shown, f"in {count}. Seed {shown}: ", tuple(caveats.notes()))
 
     def _run(self, scenario: Scenario, seed: int) -> RunResult:
         def progress(done: int, whole: int) -> None:
             self._notify(told="progress", part=done / whole)
 
         try:
-            return run_scenario(replace(scenario, metrics=()), seed, progress=progress)
+            run = run_scenario(replace(scenario, metrics=()), seed, progress=progress)
         except RunError as error:
             raise LabInputError(_exception_diagnostic(error, _module_of(scenario))) from error
+        name_stranded(run, ScenarioSimulator())
+        return run
 
     def do_source(self, scenario: str) -> dict[str, Any]:
         """Return the source files of the scenario's bundled protocols."""

@@ -9,7 +9,7 @@ from typing import Any
 from splitbrain.classroom.live.page_data import GuideFactory, LivePayload
 from splitbrain.classroom.live.playgrounds import Playground
 from splitbrain.classroom.live.session import Session
-from splitbrain.classroom.live.shared_session import SLICE_US, Room, StaleRunError, error_body
+from splitbrain.classroom.live.shared_session import Room, StaleRunError, error_body
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.sim.validation import FieldError
 from splitbrain.views.viewer.page import html
@@ -29,19 +29,16 @@ class TabRoom(Room):
         with suppress(RuntimeError):  # Room.__init__ ends by starting a thread; Pyodide cannot
             super().__init__(session, guiding=guiding, playground=playground)
         self._known: dict[str, int] = {}
+        self._has_viewer = True
 
     def _work(self) -> None:
         """Do nothing, since `advance` replaces the worker thread."""
 
     def advance(self) -> bool:
-        """Run the next time slice and return whether there is more to run."""
+        """Take the worker thread's next step, and return whether there are more."""
+        self._step()
         with self._lock:
-            if self._unfinished():
-                course = self.session.course
-                course.run_to(min(self._stop_us, course.until_us + SLICE_US))
-                if not self._unfinished():
-                    self._publish()
-            return self._unfinished()
+            return self._has_work()
 
     def latest(self) -> dict[str, Any]:
         """Return the viewer updates published since the previous call, keyed by kind of update."""

@@ -147,7 +147,7 @@ const draw = () => {
   sb.renew(parts.tabs, tabs(item));
   sb.renew(parts.files, item.code ? 'This shared run contains code. Review it before you press Run.' : shown === 'bundled' && fileChooser());
   sb.renew(parts.mistakes, state.errors.map(errorEntry));
-  sb.renew(parts.verdict, verdict && [outdated && 'Before your edits: ', sb.el('b', {}, verdict.label ?? LABELS[verdict.verdict]), ` ${verdict.why}${comparison(item, verdict)}${activity(verdict)}`]);
+  sb.renew(parts.verdict, verdict && [outdated && 'Before your edits: ', sb.el('b', {}, verdict.label ?? LABELS[verdict.verdict]), ` ${verdict.why}${comparison(item, verdict)}${activity(verdict)}`, (verdict.notes ?? []).map(noteLine)]);
   sb.renew(parts.sides, [['write', 'Editor'], ['see', 'Result']].map(([side, label]) => button(label, () => update({ side }), { 'aria-pressed': String(state.side === side) })));
   sb.renew(parts.empty, placeholder(item));
   sb.renew(parts.summary, item.exerciseOf ? 'Complete scenario' : 'Report');
@@ -157,6 +157,8 @@ const draw = () => {
   parts.verdict.dataset.verdict = verdict && !outdated ? verdict.verdict : '';
   sb.workspace.dataset.side = item.lesson ? 'lesson' : state.side;
 };
+
+const noteLine = (note) => sb.el('span', { class: 'note' }, `Note: ${note}`);
 
 const activity = ({ evaluated }) => (evaluated?.length ? `; evaluated ${evaluated.join(', ')}` : '');
 

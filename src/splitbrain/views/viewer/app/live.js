@@ -32,6 +32,9 @@ sb.underWork = () => {
 /** Whether the run that is shown is the one that the room's state describes. */
 sb.isCurrentRun = () => run === sb.live.state.run;
 
+/** Stands in for the verdict's mark while the run has ended, but further runs still decide its verdict. */
+sb.checkingMark = () => Boolean(sb.live?.state.checking) && sb.el('span', { class: 'verdict checking', role: 'status', title: 'The run has ended. Further runs decide its verdict, for example whether the system recovers.' }, 'checking…');
+
 /** Says that the server is away; until it is back, the page is a viewer of what it has. */
 sb.away = () => `The ${sb.live.acts ? '' : 'teacher’s '}server is not responding; retrying.`;
 

@@ -81,7 +81,7 @@ const head = () => {
   const about = [header.name, `seed ${header.seed}`, digest ? '' : sb.run.live ? 'in progress' : 'not recorded'].filter(Boolean).join(' · ');
   const verdict = result && !guide && sb.verdictMark(result);
   const reason = verdict && result.verdict !== 'ok' && sb.el('p', { class: 'reason', title: result.why }, explanation ? `${explanation.check}: ${explanation.happened}` : result.why);
-  document.getElementById('title').replaceChildren(sb.el('h1', {}, title), sb.el('p', {}, verdict, ' ', about, partly()), reason || '', (verdict && sb.verdictNotes(result)) || '');
+  document.getElementById('title').replaceChildren(sb.el('h1', {}, title), sb.el('p', {}, verdict || sb.checkingMark(), ' ', about, partly()), reason || '', (verdict && sb.verdictNotes(result)) || '');
   document.documentElement.toggleAttribute('data-empty', !sb.recorded());
   document.title = `${title}, seed ${header.seed}`;
 };

@@ -88,7 +88,7 @@ const extend = (us = sb.now) => {
 };
 
 /** Returns whether more events will come. The server may have finished the run before the page has loaded it. */
-const expectsEvents = () => !sb.live.state.over || Boolean(sb.underWork());
+const expectsEvents = () => !(sb.live.state.over || sb.live.state.checking) || Boolean(sb.underWork());
 
 let sought = null; // a time that has not been simulated yet
 const seek = (us) => {
@@ -106,7 +106,7 @@ sb.on('play', () => {
 sb.on('cursor', () => sb.playground.isShown() && extend(sought ?? sb.now));
 
 /** Returns whether the page is at the time that `serve --until` stops at. */
-const isAtStop = () => Boolean(sb.live) && !given() && !sb.live.state.over && sb.now >= sb.live.state.stop_us - 1;
+const isAtStop = () => Boolean(sb.live) && !given() && !sb.live.state.over && !sb.live.state.checking && sb.now >= sb.live.state.stop_us - 1;
 const awaitsEvents = () => Boolean(sb.live) && sb.now >= sb.run.end_us && expectsEvents() && !isAtStop();
 
 const isActing = () => !cluster()?.isLive() && Boolean(document.querySelector('.menu, [data-drawing]'));
@@ -157,7 +157,7 @@ const showTools = () => {
 const runTitle = () => {
   const { header, result } = sb.run;
   const title = header.scenario?.title ?? header.name;
-  return [result && sb.verdictMark(result), el('h1', { title: `${title}, seed ${header.seed}` }, title)];
+  return [result ? sb.verdictMark(result) : sb.checkingMark(), el('h1', { title: `${title}, seed ${header.seed}` }, title)];
 };
 
 const fileButtons = () => {

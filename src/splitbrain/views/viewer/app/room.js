@@ -14,7 +14,7 @@ const servers = () => sb.extra.live.offers.nodes;
 const status = () => {
   const { state, gone, acts } = sb.live;
   const on = state.until_us < Math.min(state.stop_us, state.duration_us) ? ', still running' : '';
-  const far = state.over ? `finished at ${sb.time(state.until_us, 'all')}` : `simulated ${sb.time(state.until_us)} of ${sb.time(state.duration_us)}${on}`;
+  const far = state.over || state.checking ? `finished at ${sb.time(state.until_us, 'all')}` : `simulated ${sb.time(state.until_us)} of ${sb.time(state.duration_us)}${on}`;
   const told = gone ? `${sb.away()} You can still look at the run, or save it.` : `${acts ? 'Live' : 'Live, read only'}: ${far}.`;
   return sb.el('p', { class: gone ? 'wrong' : '', role: 'status' }, told, state.error ? sb.el('span', { class: 'wrong' }, ` The protocol raised: ${state.error}`) : '');
 };

@@ -1,0 +1,131 @@
+"""One small scenario for each experiment, whose verdict or notes depend on that experiment."""
+
+from typing import Any, NamedTuple
+
+import splitbrain as sb
+from splitbrain.protocols.commit.two_phase import TwoPhaseCommit
+from splitbrain.protocols.consensus.raft.server import RaftServer
+
+
+@sb.process(clock=True)
+class ClosingStore:
+    """Serves for ``grace_us`` after a restart, and then refuses ``client``, or all clients."""
+
+    initial: sb.Machine | None = None
+    grace_us: int = 0
+    client: str = ""
+    machine: sb.Machine | None = sb.durable(None)
+    closes_us: int | None = sb.durable(None)
+
+    def on_start(self, ctx):
+        if self.machine is None:
+            self.machine = self.initial
+        else:
+            self.closes_us = ctx.now() + self.grace_us
+
+    @sb.on(sb.Request)
+    def receive_request(self, ctx, src, request):
+        is_closed = self.closes_us is not None and ctx.now() >= self.closes_us
+        if is_closed and self.client in ("", request.client):
+            outcome = sb.fail("closed")
+        else:
+            self.machine, result = self.machine.apply(request.command)
+            outcome = sb.ok(result)
+        ctx.send(src, sb.Response(request.session, request.sequence, outcome))
+
+
+class RenamedRaft(RaftServer):
+    """Changes nothing."""
+
+
+class UnanimousRaft(RaftServer):
+    """Commits an entry only once every server has it."""
+
+    def commit_to(self, ctx, index):
+        if all(match >= index for match in self.match_index.values()):
+            super().commit_to(ctx, index)
+
+
+class NeverUnlocks(TwoPhaseCommit):
+    """Releases locks only on a commit."""
+
+    def apply_outcome(self, tx, commit):
+        held = self.locks
+        super().apply_outcome(tx, commit)
+        self.locks = self.locks if commit else held
+
+
+class Case(NamedTuple):
+    """A scenario, its verdict with seed 1, and a part of the verdict's reason or of a note."""
+
+    scenario: dict[str, Any]
+    verdict: str
+    says: str
+
+
+def _store(**parameters):
+    return {
+        "protocol": f"{__name__}:ClosingStore",
+        "parameters": parameters,
+        "nodes": 1,
+        "traffic": {"clients": 2, "think": "100ms", "keys": 1, "mix": {"put": "100%"}},
+        "faults": [{"at": "500ms", "for": "100ms", "crash": "n1"}],
+        "checks": [{"recovers": {"bound": "4s"}}],
+        "duration": "2s",
+    }
+
+
+def _raft(cls, *faults):
+    return {
+        "protocol": f"{__name__}:{cls.__name__}",
+        "nodes": 3,
+        "traffic": {"clients": 1, "think": "100ms", "keys": 1},
+        "faults": list(faults),
+        "checks": ["linearizable", {"recovers": {"tolerates": "auto"}}],
+        "duration": "3s",
+    }
+
+
+FOLLOWER = {"role": "follower", "random": 1}
+STALLING_RAFT = _raft(UnanimousRaft, {"at": "1500ms", "crash": FOLLOWER})
+SUPPOSED_RAFT = _raft(UnanimousRaft, {"at": "1s", "for": "1200ms", "crash": FOLLOWER})
+SLOW_LINKS = {"at": "1500ms", "link": "all", "delay": "600ms"}
+EXCUSED_RAFT = _raft(RenamedRaft, {"at": "1500ms", "crash": "leader"}, SLOW_LINKS)
+LEAKED_LOCKS = {
+    "protocol": f"{__name__}:NeverUnlocks",
+    "nodes": 3,
+    "faults": [{"at": "1s", "for": "1500ms", "partition": {"isolate": "n3"}}],
+    "checks": "auto",
+}
+LATE_SUSPICION = {
+    "protocol": "heartbeat",
+    "parameters": {
+        "detectors": {"quick": {"use": "fixed"}, "slow": {"use": "fixed", "timeout": "25s"}}
+    },
+    "nodes": 3,
+    "nemesis": "auto",
+    "checks": [
+        {"timely-detection": {"detector": "slow", "bound": "5s", "memory": "1h"}},
+        {"strong-completeness": {"detector": "quick", "bound": "10s"}},
+    ],
+    "time_scale": "200ms",
+    "duration": "20s",
+}
+
+
+def _unfair_bound():
+    """Return ``fuzz-raft`` for a correct Raft whose batches take longer than its time bound."""
+    changes = {"draw": None, "nemesis": None, "faults": [], "nodes": 3, "parameters__batch": "1m"}
+    return dict(sb.load("fuzz-raft", protocol=RenamedRaft, **changes).raw)
+
+
+CASES = {
+    "recovery": Case(_store(), "violated", "no put succeeded"),
+    "relapse": Case(_store(grace="700ms"), "violated", "but no put succeeded from"),
+    "late-transactions": Case(LEAKED_LOCKS, "violated", "cannot commit a transaction"),
+    "longer-run": Case(LATE_SUSPICION, "ok", "all 2 checks hold"),
+    "bundled-control": Case(EXCUSED_RAFT, "ok", "service was not checked"),
+    "bound-control": Case(_unfair_bound(), "unknown", "the bundled class too misses"),
+    "supposition": Case(SUPPOSED_RAFT, "violated", "supposing that the crash at 1s had lasted"),
+    "stranded": Case(_store(client="c2"), "ok", "client c2 has had no success"),
+}
