@@ -224,7 +224,7 @@ def test_examples_import_only_public_modules() -> None:
 def test_links_and_anchors_exist() -> None:
     others = [*ROOT.glob("C*.md"), *ROOT.glob("benchmarks/*.md"), ROOT / "tests/README.md"]
     packages = ("protocols", "sim", "sim/programs", "scenarios", "grpc_demo")
-    others += [ROOT / name / "README.md" for name in packages]
+    others += [ROOT / name / "README.md" for name in (*packages, "scenarios/verdict")]
     others += [ROOT / "src/splitbrain/README.md", *ROOT.glob("src/splitbrain/*/README.md")]
     for page in (*pages(), *others, *ROOT.glob("examples/*/README.md")):
         assert dead_links(page) == [], page

@@ -45,6 +45,11 @@ def test_package_readme_links_every_module_and_folder(package: str) -> None:
     assert modules_and_folders(ROOT / package) - linked_paths(ROOT / package) == set()
 
 
+def test_verdict_readme_links_every_module() -> None:
+    folder = ROOT / "scenarios/verdict"
+    assert modules_and_folders(folder) - linked_paths(folder) == set()
+
+
 def test_protocols_readme_links_every_file_of_raft() -> None:
     raft = modules_and_folders(ROOT / "protocols/consensus/raft")
     assert raft and raft - linked_paths(ROOT / "protocols") == set()
