@@ -414,3 +414,20 @@ def test_playgrounds_are_tabs_that_keep_their_state(page: Any) -> None:
     page.go_back()
     frame.get_by_role("button", name="n3: crashed").wait_for()
     assert page.evaluate("lab.viewer().now") == 1_500_000
+
+
+def test_a_run_and_a_live_run_show_what_their_experiment_found(page: Any) -> None:
+    """Only a longer run shows that the cluster serves again. Pyodide has no thread for it."""
+    open_item(page, "small")
+    type_text(
+        page,
+        "{protocol: raft, nodes: 3, duration: 2s, traffic: {clients: 1, think: 100ms},"
+        " faults: [{at: 1s, for: 950ms, crash: all}], checks: [linearizable, recovers]}",
+    )
+    assert "Note: an outage lasts until the end of the run" in run_shown(page)
+    page.locator("#live").click()
+    until(page, "lab.viewer()?.live?.state.over && lab.viewer().run.result")
+    assert page.evaluate("lab.viewer().run.result.verdict") == "ok"
+    notes = page.frame_locator("#view").locator(".verdict-notes:visible")
+    assert "in a longer run" in notes.inner_text()
+    type_text(page, SMALL)  # the lab keeps an edit

@@ -156,10 +156,14 @@ def test_check_has_the_same_verdict_and_notes(experiment):
 @pytest.mark.realtime
 @pytest.mark.parametrize("scenario", [STALLING_RAFT, SUPPOSED_RAFT], ids=["stall", "supposition"])
 def test_real_processes_say_what_they_could_not_check(scenario):
-    # Slower elections suit a busy machine.
-    parameters = {"election_timeout": ["300ms", "600ms"], "heartbeat": "60ms"}
-    assert sb.run(scenario, SEED, trace=False, parameters=parameters).verdict == "violated"
-    run = sb.run(scenario, SEED, on="grpc", parameters=parameters)
+    # A busy machine needs slower elections, and time for some operations before the fault.
+    changes = {
+        "parameters": {"election_timeout": ["300ms", "600ms"], "heartbeat": "60ms"},
+        "faults": [{**fault, "at": "2500ms"} for fault in scenario["faults"]],
+        "duration": "5s",
+    }
+    assert sb.run(scenario, SEED, trace=False, **changes).verdict == "violated"
+    run = sb.run(scenario, SEED, on="grpc", **changes)
     assert run.verdict == "ok"
     assert "service-not-checked" in [caveat.kind for caveat in run.caveats]
     assert any("not checked" in note for note in run.notes)
