@@ -36,8 +36,8 @@ from splitbrain.scenarios.loader import scenario_of
 from splitbrain.scenarios.reading.draw_syntax import parse_draw
 from splitbrain.scenarios.reading.drawn_configurations import validating_values_late
 from splitbrain.scenarios.reading.overrides import format_assignment
-from splitbrain.scenarios.recovery_probe import silence
 from splitbrain.scenarios.runner import run_scenario
+from splitbrain.scenarios.verdict.simulator import silence
 from splitbrain.search.option_evidence import Need, OptionEvidence, Options, Sample
 
 if TYPE_CHECKING:

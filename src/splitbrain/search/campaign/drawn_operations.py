@@ -14,15 +14,15 @@ from dataclasses import replace
 from functools import cache
 from typing import TYPE_CHECKING
 
-from splitbrain.scenarios.bundled_control import as_bundled
 from splitbrain.scenarios.changed_settings import bundled_original
-from splitbrain.scenarios.recovery_probe import silence
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.failed_admin_operations import (
     attempted_operations,
     optional_operations,
     optional_successes,
 )
+from splitbrain.scenarios.verdict.bundled_control import as_bundled
+from splitbrain.scenarios.verdict.simulator import silence
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.model import Scenario
