@@ -33,6 +33,8 @@ EXPECTED = (
     "a scenario, or a subclass of RaftServer, TwoPhaseCommit, PushHeartbeat or RumorMongering"
 )
 _HUNTS = Path(__file__).parent / "hunts"
+# A demo's own fault must have an effect, which a generated one can prevent.
+_GENERATED_FAULTS = {"faults": None, "nemesis": "auto"}
 _CLASS_IN_FILE = re.compile(r"(?P<module>\w+(?:[/\\]\w+)*)\.py::?(?P<name>\w+)")
 
 
@@ -147,7 +149,7 @@ def _for_estimator(name: str) -> Alternative:
     if required:
         reason += "; replace each VALUE"
     detectors = {"mine": {"use": name, **required}}
-    changes = {"parameters.detectors": detectors, "nemesis": "auto", "checks": "auto"}
+    changes = {"parameters.detectors": detectors, **_GENERATED_FAULTS, "checks": "auto"}
     return Alternative(reason, "heartbeat", changes)
 
 
@@ -157,7 +159,7 @@ def _for_machine(name: str) -> Alternative:
 
     machine = load_machine(name, name)
     reason = "this is a state machine, which Raft replicates"
-    changes: dict[str, Any] = {"traffic.machine": name, "nemesis": "auto"}
+    changes: dict[str, Any] = {"traffic.machine": name, **_GENERATED_FAULTS}
     has_model = any(
         supports(bundled(), machine) and fits_bundled_model(machine, kind)
         for kind, bundled in MACHINES.items()

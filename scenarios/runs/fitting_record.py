@@ -70,5 +70,8 @@ def fitting_notes(scenario: Scenario) -> Iterator[str]:
     name = scenario.right.classes[0].__name__
     note = f"every seed keeps {name}'s own {join_with_and(list(fitting.defaults))}"
     if fitting.time_factor != 1:
-        note += f", so the time bounds and the duration are multiplied by {fitting.time_factor:g}"
+        factor = round(fitting.time_factor, 3 if fitting.time_factor < 1 else 1)
+        note += f", so the time bounds and the duration are multiplied by {factor:g}"
     yield note
+    if "k" in fitting.defaults and all(spec.id != "delivered-to-all" for spec in scenario.checks):
+        yield "delivery was not checked, because a rumor may die out with this k; it must go cold"

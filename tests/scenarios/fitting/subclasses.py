@@ -108,6 +108,10 @@ class FiveContacts(RumorMongering):
     k: int = 5
 
 
+class EndlessRumor(RumorMongering):
+    k = None
+
+
 class Pulling(RumorMongering):
     mode = "pull"
 

@@ -7,7 +7,7 @@ import splitbrain as sb
 from splitbrain import MS, SECOND
 from splitbrain.scenarios.process.class_defaults import class_defaults
 from splitbrain.scenarios.reading.drawn_configurations import validating_values_late
-from splitbrain.scenarios.runs.fitting_record import parse_fitting
+from splitbrain.scenarios.runs.fitting_record import fitting_notes, parse_fitting
 from splitbrain.sim.validation import FieldError
 from splitbrain.testing import scenarios
 from tests.scenarios.fitting import subclasses as own
@@ -162,6 +162,13 @@ def test_the_report_names_the_defaults_and_the_factor():
     result = sb.campaign("fuzz-heartbeat", protocol=own.SlowHeartbeat, seeds=1)
     (note,) = [note for note in result.summary["notes"] if "SlowHeartbeat's own interval" in note]
     assert "multiplied by 5" in note
+
+
+@pytest.mark.moderate
+@pytest.mark.parametrize(("cls", "is_checked"), [(own.OneContact, False), (own.EndlessRumor, True)])
+def test_the_report_says_if_the_k_of_a_class_leaves_delivery_unchecked(cls, is_checked):
+    notes = fitting_notes(sb.load("fuzz-gossip", protocol=cls))
+    assert any("delivery was not checked" in note for note in notes) != is_checked
 
 
 @pytest.mark.slow

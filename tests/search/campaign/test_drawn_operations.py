@@ -40,6 +40,7 @@ def test_a_class_that_refuses_what_the_bundled_one_does_is_inconclusive() -> Non
     assert result.summary["bundled_class_succeeds"] == {"TakeSnapshot": True}
     assert (result.verdict.verdict, result.summary["verdict"]) == ("unknown", "unknown")
     assert result.verdict.why.endswith("for the bundled class in the same seeds: TakeSnapshot")
+    assert any(note.endswith("--set workload.10.times=1") for note in result.summary["notes"])
 
 
 @pytest.mark.slow

@@ -14,7 +14,10 @@ from dataclasses import replace
 from functools import cache
 from typing import TYPE_CHECKING
 
+from splitbrain._runtime import shell
 from splitbrain.scenarios.changed_settings import bundled_original
+from splitbrain.scenarios.drawn_options import options_of
+from splitbrain.scenarios.reading.overrides import format_assignment
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.failed_admin_operations import (
     attempted_operations,
@@ -115,6 +118,18 @@ class OptionalOperations:
         """Name the drawn operations that never succeeded, through no fault of the class."""
         if untested := sorted(self._drawn - self._succeeded - {*self._missing()}):
             yield f"run more seeds to test what succeeded in none of these: {'; '.join(untested)}"
+
+
+def switch_off_notes(scenario: Scenario, control: Mapping[str, bool]) -> Iterator[str]:
+    """Offer the settings that leave out each operation which only the bundled class completes."""
+    # A name may go on to list the parts of its operation, as in "ChangeMembership (AddVoter)".
+    refused = {name.partition(" ")[0] for name, succeeds in control.items() if succeeds}
+    for option in options_of(scenario):
+        if option.operation in refused:
+            settings = (format_assignment(path, value) for path, value in option.off.items())
+            flags = shell.join(word for setting in settings for word in ("--set", setting))
+            cls = scenario.right.classes[0].__name__
+            yield f"if {cls} does not support {option.words}, fuzz it with {flags}"
 
 
 def run_control(scenario: Scenario, seeds_by_operation: Mapping[str, list[int]]) -> dict[str, bool]:

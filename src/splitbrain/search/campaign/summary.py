@@ -24,7 +24,7 @@ from splitbrain.scenarios.runs.derived_bound_notes import derived_bound_notes
 from splitbrain.scenarios.runs.fitting_record import fitting_notes
 from splitbrain.scenarios.runs.unchecked_logs import unchecked_log_notes
 from splitbrain.search.campaign.coverage import single_effects
-from splitbrain.search.campaign.drawn_operations import CONTROL_KEY
+from splitbrain.search.campaign.drawn_operations import CONTROL_KEY, switch_off_notes
 from splitbrain.search.campaign.scenario_edits import predicate_digests
 from splitbrain.search.campaign.tally import MAX_LISTED_SEEDS as MAX_LISTED_SEEDS
 from splitbrain.search.campaign.tally import Tally
@@ -89,6 +89,7 @@ def summarise(
     )
     notes += derived_bound_notes(campaign.scenario, violations)
     notes += fitting_notes(campaign.scenario)
+    notes += switch_off_notes(campaign.scenario, control)
     if unvaried := unvaried_settings(campaign.scenario, summary):
         summary["unvaried"] = unvaried
         notes.append(unvaried_note(campaign.scenario, unvaried))
