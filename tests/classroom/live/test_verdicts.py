@@ -1,6 +1,7 @@
 """A live run shows no verdict before its experiments are done, and never that of another run."""
 
-from threading import Event
+import asyncio
+from threading import Event, Thread
 
 import pytest
 
@@ -21,6 +22,11 @@ NEVER_RESTARTS = {"always": {"that": f"{__name__}:has_not_restarted"}}
 
 def has_not_restarted(state):
     return all(process.closes_us is None for process in state.processes)
+
+
+async def ticking(node):
+    while True:
+        await asyncio.sleep(0.1)
 
 
 def advance_until_checking(room):
@@ -99,6 +105,28 @@ def test_an_action_during_the_experiments_is_carried_out_and_gets_its_own_verdic
     finally:
         may_go_on.set()
         room.close()
+
+
+def test_an_action_waits_until_the_experiments_of_a_program_have_given_way(monkeypatch):
+    """Two threads would swap their nodes' global variables into the same module."""
+    room = TabRoom(Session(sb.load({"protocol": ticking, "nodes": 2, "duration": "1s"})))
+    advance_until_checking(room)
+    action = Thread(target=act, args=(room, {"crash": "n1"}, 500 * sb.MS))
+    seen = []
+
+    def act_meanwhile(verdict, may_go_on):
+        action.start()
+        action.join(timeout=0.5)
+        seen.append((room.state()["branch"], may_go_on()))
+        return verdict
+
+    monkeypatch.setattr(verdicts.LiveVerdict, "completed", act_meanwhile)
+    try:
+        room.advance()
+        action.join()
+        assert seen == [("as written", False)] and room.session.branch.acts
+    finally:
+        room.session.close()
 
 
 def test_an_error_in_the_experiments_is_inconclusive(monkeypatch):

@@ -38,7 +38,7 @@ from __future__ import annotations
 import threading
 import time
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from dataclasses import asdict, fields
 from typing import Any, cast
 from weakref import WeakKeyDictionary
@@ -134,6 +134,9 @@ class Room:
         self._packed: LivePayload | None = None
         self._growing = GrowingPage()
         self._working = 0  # number of slow commands in progress
+        # A program's global variables are swapped into its module, so two threads must not simulate
+        # programs at once. Take this lock before `_lock`.
+        self._running_programs = threading.Lock()
         # An action makes a new run, which therefore cannot get the verdict of the one before.
         self._verdicts: WeakKeyDictionary[BranchRun, LiveVerdict] = WeakKeyDictionary()
         # Experiments hide the process's output, so they wait until the URLs have been printed.
@@ -225,10 +228,17 @@ class Room:
             with self._lock:
                 return not self._closed and self.session.course is course
 
-        if verdict is None:
-            verdict = LiveVerdict.of(course, scenario)
-        else:
-            verdict = verdict.completed(is_wanted)
+        has_programs = scenario.kinds.has_programs
+
+        def may_go_on() -> bool:
+            is_in_the_way = has_programs and self._working > 0
+            return is_wanted() and not is_in_the_way
+
+        with self._running_programs if has_programs else nullcontext():
+            if verdict is None:
+                verdict = LiveVerdict.of(course, scenario)
+            else:
+                verdict = verdict.completed(may_go_on)
         with self._lock:
             self._verdicts[course] = verdict
             if is_wanted():
@@ -425,7 +435,7 @@ class Room:
             self._working += 1
             self._notify("state")
         time.sleep(LOCK_YIELD_S)
-        with self._lock:
+        with self._running_programs, self._lock:
             self._working -= 1  # not visible to others until the lock is released
             self._notify("state")
             yield
