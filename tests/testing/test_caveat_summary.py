@@ -7,9 +7,10 @@ from tests.testing.pytest_process import run_pytest
 pytestmark = pytest.mark.slow
 
 USER = """
+import json
 import pytest
 from hypothesis import given, strategies
-from splitbrain.testing import check
+from splitbrain.testing import check, check_regression
 
 CHECKED = {
     "protocol": "raft",
@@ -33,6 +34,9 @@ def test_excepted():
     rule = "committed entries are on a majority"
     check({**CHECKED, "checks": [{"replicated-log": {"except": [rule]}}]}, seed=1)
 
+def test_regression():
+    check_regression(json.dumps({**UNCHECKED, "release": "1.0"}), 7)
+
 def test_checked(simulate):
     simulate(CHECKED)
 """
@@ -45,7 +49,8 @@ def test_summary_counts_the_runs_of_each_test_without_a_warning(tmp_path, option
     assert result.returncode == 0, result.stdout
     prefix = "splitbrain: test_user.py::"
     lines = [line for line in result.stdout.splitlines() if line.startswith(prefix)]
-    examples, excepted, seeds = (line.removeprefix(prefix) for line in lines)
+    examples, excepted, regression, seeds = (line.removeprefix(prefix) for line in lines)
     assert examples.startswith("test_examples: in 1 of 2 runs, service")
     assert excepted.startswith("test_excepted: in 1 of 1 run, replicated-log did not check")
+    assert regression.startswith("test_regression: in 1 of 1 run (first seed 7), service")
     assert seeds.startswith("test_seeds: in 2 of 3 runs (first seed 2), service")

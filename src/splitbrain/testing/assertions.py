@@ -344,6 +344,7 @@ def check_regression(
     with remembering_trust():  # the command is part of the test's own code
         raw = from_bytes(scenario.encode(), Path(file) if file else None).raw
     result = _run_and_assert(as_stored_by(raw, release), seed, target=None, tally=tally)
+    tally.caveat_rows.append({"seed": seed, **caveat_row(result)})
     safety = _with_safety_checks(result.scenario)
     for other in range(seed + 1, seed + 1 + more_seeds):
         further = run_scenario(safety, other, trace=False, raises=False, probing="never")
