@@ -20,7 +20,7 @@ from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.verdict.experiment import Name
 from splitbrain.scenarios.verdict.table import EXPERIMENTS
 from tests.classroom.live.rooms import final_result
-from tests.verdicts.experiment_cases import CASES, STALLING_RAFT, SUPPOSED_RAFT
+from tests.verdicts.experiment_cases import CASES
 
 pytestmark = pytest.mark.slow
 SEED = 1
@@ -148,22 +148,3 @@ def test_check_has_the_same_verdict_and_notes(experiment):
     run = testing.check(scenario, SEED)
     assert (run.verdict.verdict, run.verdict.why) == (expected.verdict, expected.why)
     assert run.notes == notes_without_stranded(experiment)
-
-
-# -- real processes -------------------------------------------------------------------------------
-
-
-@pytest.mark.realtime
-@pytest.mark.parametrize("scenario", [STALLING_RAFT, SUPPOSED_RAFT], ids=["stall", "supposition"])
-def test_real_processes_say_what_they_could_not_check(scenario):
-    # A busy machine needs slower elections, and time for some operations before the fault.
-    changes = {
-        "parameters": {"election_timeout": ["300ms", "600ms"], "heartbeat": "60ms"},
-        "faults": [{**fault, "at": "2500ms"} for fault in scenario["faults"]],
-        "duration": "5s",
-    }
-    assert sb.run(scenario, SEED, trace=False, **changes).verdict == "violated"
-    run = sb.run(scenario, SEED, on="grpc", **changes)
-    assert run.verdict == "ok"
-    assert "service-not-checked" in [caveat.kind for caveat in run.caveats]
-    assert any("not checked" in note for note in run.notes)

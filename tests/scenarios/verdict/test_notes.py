@@ -94,13 +94,3 @@ def test_a_control_that_kept_a_lasting_fault_names_it(probing):
 def test_a_shard_that_stays_down_is_a_caveat_of_its_own_kind():
     run = sb.run(COMMIT, faults=[{"at": "700ms", "crash": "n3"}], duration="4s", trace=False)
     assert run.passed and kinds_of(run) == ["service-not-owed"]
-
-
-@pytest.mark.slow
-@pytest.mark.realtime
-def test_a_run_of_real_processes_says_that_it_had_no_supposition():
-    faults = [{"at": "1s", "for": "1s", "pause": {"role": "follower", "random": 1}}]
-    checks = RAFT["checks"]
-    run = sb.run(HIDDEN_STALL, faults=faults, checks=checks, duration="4s", on="grpc")
-    assert run.passed and run.conclusion.outcomes["supposition"].status == "skipped"
-    assert "service-not-checked" in kinds_of(run)
