@@ -250,7 +250,8 @@ class RecoveryProbe(Experiment):
         if caveat is not None:
             text = caveat.text
         is_extended = self._until_us > self.start_us
-        details: dict[object, str] = dict.fromkeys(self._owed, "") | dict.fromkeys(unserved, text)
+        details: dict[object, str] = dict.fromkeys(self._owed, "")
+        details.update(dict.fromkeys(unserved, text))
         return Outcome(text, caveat=caveat, is_extended=is_extended, details=details)
 
     def _control_raises_alike(self, error: RunError, simulator: Simulator) -> bool:
