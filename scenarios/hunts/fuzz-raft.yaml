@@ -229,6 +229,15 @@ draw:
           - {at: 600ms, until: 1200ms, partition: {from: n2, to: n4}, optional: true}
           - {at: 600ms, until: 2200ms, after: {observes: BecameLeader},
              partition: [[n1, n2], [n3, n4]], optional: true}
+      - {}
+      - {}
+      - {}
+      - {}
+      - {}
+      - {}
+      - {}
+      - {}
+      - {}
       # The leader hears only from a learner, for good. It must step down to let the voters elect.
       - needs:
           nodes: 4
@@ -250,15 +259,6 @@ draw:
         faults+:
           - {at: 2s, after: {receives: AppendReply, node: leader},
              partition: {from: [n1, n2, n3], to: trigger}, optional: true}
-      - {}
-      - {}
-      - {}
-      - {}
-      - {}
-      - {}
-      - {}
-      - {}
-      - {}
       - {}
   bundled_lasting_faults:
     # Only with these settings does a connected majority owe service; see docs/recovery.md.
