@@ -12,7 +12,8 @@ from __future__ import annotations
 
 import argparse
 from collections import Counter
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
+from types import MappingProxyType
 from typing import Any, NamedTuple
 
 from splitbrain.protocols.api import Context, NodeId, durable, process
@@ -173,6 +174,8 @@ class Variant(NamedTuple):
         nodes: The size of the cluster to which the label applies.
         excepted: The rules that it breaks by design, for the ``except`` of ``replicated-log``.
         needs_more_than_majority: Whether it may rightly stall although a majority is connected.
+        unsupported: The overrides that switch off the options of ``fuzz-raft`` under which it
+            fails.
     """
 
     server: Callable[..., RaftServer]
@@ -180,6 +183,7 @@ class Variant(NamedTuple):
     nodes: int
     excepted: tuple[str, ...] = ()
     needs_more_than_majority: bool = False
+    unsupported: Mapping[str, Any] = MappingProxyType({})
 
     @property
     def name(self) -> str:
@@ -204,6 +208,7 @@ class Variant(NamedTuple):
             "draw.membership": "off",
             "parameters.reads": "log",
             "checks.replicated-log.except": list(self.excepted),
+            **self.unsupported,
         }
         if self.needs_more_than_majority:
             settings |= {
@@ -237,10 +242,22 @@ VARIANTS = (
         needs_more_than_majority=True,
     ),
     Variant(Everywhere, is_safe=True, nodes=5),
-    Variant(OwnTerms, is_safe=True, nodes=5, excepted=(_ELECTION_MAJORITY,)),
+    Variant(
+        OwnTerms,
+        is_safe=True,
+        nodes=5,
+        excepted=(_ELECTION_MAJORITY,),
+        # Initial logs come with stored votes, from which the check infers that all are stored.
+        unsupported={"draw.disks_at_start": "off"},
+    ),
     Variant(SpecMatch, is_safe=True, nodes=3, excepted=("match is monotone",)),
     Variant(
-        SpecCommit, is_safe=True, nodes=3, excepted=("applied ≤ committed", "commit is monotone")
+        SpecCommit,
+        is_safe=True,
+        nodes=3,
+        excepted=("applied ≤ committed", "commit is monotone"),
+        # With a lowered commit index, it installs a snapshot that is older than its state.
+        unsupported={"parameters.snapshot_every": 0, "workload.10.times": 1},
     ),
     Variant(
         FollowersOnly,
