@@ -7,6 +7,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
+from splitbrain.protocols.clients.messages import SESSION_EXPIRED, TRY_AGAIN
+from splitbrain.protocols.clients.session_client import TIMEOUT
 from splitbrain.sim.check.evidence import format_trace_value
 from splitbrain.sim.check.result import Result, Unknown
 
@@ -19,6 +21,17 @@ _MAX_REASONS = 3
 def has_succeeded(record: OperationRecord) -> bool:
     """Return whether an operation ended with ``ok``."""
     return record.outcome is not None and record.outcome.kind == "ok"
+
+
+def is_refused(record: OperationRecord) -> bool:
+    """Return whether an operation failed for a reason of its own, such as "sold out".
+
+    A client that gives up reports a timeout, or the last reason for which it was told to retry.
+    The outcome's kind does not tell: a refused write is ``info`` if a duplicate may still arrive.
+    """
+    if record.outcome is None or has_succeeded(record):
+        return False
+    return record.outcome.value not in (TIMEOUT, SESSION_EXPIRED, *TRY_AGAIN)
 
 
 def describe_failures(

@@ -89,8 +89,10 @@ def recovery_of(run: RunResult) -> Recovery | None:
     healed_us = healing_time_us(run, core)
     if healed_us is None:
         return None
-    bound_us = listed_bound_us(scenario) or default_bound_us(scenario)
-    return Recovery(healed_us, bound_us, backlog_at(run, healed_us), core)
+    listed_us = listed_bound_us(scenario)
+    bound_us = listed_us or default_bound_us(scenario)
+    backlog = backlog_at(run, healed_us)
+    return Recovery(healed_us, bound_us, backlog, core, is_listed=listed_us is not None)
 
 
 def _core_of(run: RunResult) -> Core | None:

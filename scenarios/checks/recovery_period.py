@@ -18,7 +18,11 @@ from splitbrain.protocols.client import fail
 from splitbrain.scenarios.checks import tolerance
 from splitbrain.scenarios.checks.client_queues import answerable_calls, sending_times
 from splitbrain.scenarios.checks.connectivity import is_steady_loss
-from splitbrain.scenarios.checks.failed_operations import describe_failures, has_succeeded
+from splitbrain.scenarios.checks.failed_operations import (
+    describe_failures,
+    has_succeeded,
+    is_refused,
+)
 from splitbrain.scenarios.checks.tolerance import Core, default_bound_us
 from splitbrain.scenarios.process.client_settings import ClientSettings
 from splitbrain.scenarios.runs.failed_admin_operations import is_administrative
@@ -58,12 +62,14 @@ class Recovery:
 
     ``backlog`` has the ids of the calls that were still queued in their clients at ``healed_us``.
     If there is a ``core``, some faults may last, and ``healed_us`` is when the faults last changed.
+    A check that ``is_listed`` has been asked for by the scenario, and is not just implicit.
     """
 
     healed_us: int
     bound_us: int
     backlog: frozenset[int] = frozenset()
     core: Core | None = None
+    is_listed: bool = False
 
     @property
     def fault_end_us(self) -> int:
@@ -112,8 +118,9 @@ class Recovery:
         return [call for call in answerable_calls(run, self.healed_us) if call.node not in stranded]
 
     def _hanging_types(self, run: RunResult) -> set[type]:
-        """Return the types with a call that the core has left pending for a client's timeout."""
-        if self.core is None or run.scenario.traffic is None:
+        """Return the types with a call that has been pending for a client's timeout."""
+        is_demanded = self.core is not None or self.is_listed
+        if not is_demanded or run.scenario.traffic is None:
             return set()
         overdue_us = run.end_us - run.scenario.traffic.options.timeout_us
         pending = (call for call in self._answerable_calls(run) if call.outcome is None)
@@ -133,6 +140,7 @@ class Recovery:
             bound_us=bound_us,
             backlog=backlog_at(run, run.end_us),
             core=self.core,
+            is_listed=self.is_listed,
             recovered_us=self.healed_us,
         )
         return (period, kinds) if kinds else None
@@ -178,15 +186,21 @@ class Recovery:
     def may_be_refused(self, run: RunResult, kind: type) -> bool:
         """Return whether a type is excused if it fails without the faults too.
 
-        Where the bundled class is the control, a type that has worked must keep working. A subclass
-        may still refuse a type altogether.
+        Where the bundled class is the control, a subclass may refuse a type by design. But then it
+        does so from the start, and says so to its clients.
         """
         if self.core is None:
             return True
         if run.scenario.control.state == "is-control":
             return False
+        if not tolerance.has_control(run.scenario):
+            return True
         has_worked = any(type(call.call) is kind and has_succeeded(call) for call in run.history)
-        return not (has_worked and tolerance.has_control(run.scenario))
+        return not has_worked and not self.unanswered_types(run, [kind])
+
+    def unanswered_types(self, run: RunResult, failing: Collection[type]) -> list[type]:
+        """Return the ``failing`` types whose latest calls hang or time out, and are not refused."""
+        return [kind for kind in failing if not any(map(is_refused, self._latest_calls(run, kind)))]
 
     def fails_as_badly(self, control: RunResult, run: RunResult, kind: type) -> bool:
         """Return whether ``control``, the run without faults, explains a type's failures.
@@ -208,7 +222,7 @@ class Recovery:
         refusals = [_reason(call) for call in ended if call.outcome and not has_succeeded(call)]
         if not (successes or refusals):  # there is nothing to compare with
             return True
-        latest = self._lasting_calls(run, kind) or failed
+        latest = self._latest_calls(run, kind)
         alike = {_reason(call) for call in latest if not has_succeeded(call)}
         # Refusals that differ from call to call, as by quoting an id, cannot be compared.
         if len(distinct := set(refusals)) > len(refusals) // 2:
@@ -231,9 +245,8 @@ class Recovery:
             why = f"no {names} was sent within the bound, because of the clients' backlog"
             return evidence.lacks(SERVICE_RESUMES, f"{why}; raise the `bound` of `recovers`")
         control = describe_control(self.faults_of_control(run))
-        if silent := [kind for kind in excused if not self._has_answer(run, kind)]:
-            why = f"even {control}, a {name_types(silent)} may take longer than the bound"
-            return evidence.lacks(SERVICE_RESUMES, f"{why}; raise the `bound` of `recovers`")
+        if unanswered := self.unanswered_types(run, excused):
+            return self._silence(run, unanswered)
         count = len(self._served_types(run)) + len(excused)
         if not count:
             why = f"no operation succeeded after the last fault ended at {healed}"
@@ -350,12 +363,27 @@ class Recovery:
             f"`ok`, or add {SWITCH_OFF}"
         )
 
+    def _silence(self, run: RunResult, unanswered: Sequence[type]) -> Result:
+        """Return the result for types that get no answer, although the faults are not to blame."""
+        calls = [call for kind in unanswered for call in self._late_calls(run, kind)]
+        calls = self._without_early_successes(calls)
+        why = (
+            f"{self._describe_absence(run, unanswered)}: {self._describe_outcomes(run, calls)}. "
+            f"Such operations also fail {describe_control(self.faults_of_control(run))}, but a "
+            "timeout is no correct refusal. If they are only slow, raise the `bound` of `recovers` "
+            "or the clients' timeout"
+        )
+        return self._inconclusive(calls, why)
+
     def _stall(self, run: RunResult) -> Result:
         calls = self._late_calls(run, ANY)
+        return self._inconclusive(calls, self._describe_stall(run, calls))
+
+    def _inconclusive(self, failed: Sequence[OperationRecord], why: str) -> Result:
         # A campaign tolerates some runs that show too little, but not a system that stays dead.
-        is_lasting = sum(call.invoked_us > self._halfway_us for call in calls) >= MIN_FAILURES
+        is_lasting = sum(call.invoked_us > self._halfway_us for call in failed) >= MIN_FAILURES
         record = Evidence().undecided if is_lasting else Evidence().lacks
-        return record(SERVICE_RESUMES, self._describe_stall(run, calls))
+        return record(SERVICE_RESUMES, why)
 
     def _describe_stall(self, run: RunResult, calls: list[OperationRecord]) -> str:
         """Say that no call succeeded, but only of the time in which one was invoked or pending."""
@@ -403,9 +431,8 @@ class Recovery:
 
         return [call for call in self._late_calls(run, kind) if is_lasting(call)]
 
-    def _has_answer(self, run: RunResult, kind: type) -> bool:
-        calls = self._late_calls(run, kind)
-        return any(call.outcome and call.invoked_us > self.healed_us for call in calls)
+    def _latest_calls(self, run: RunResult, kind: type) -> list[OperationRecord]:
+        return self._lasting_calls(run, kind) or self._late_calls(run, kind)
 
     def _late_calls(self, run: RunResult, kind: type) -> list[OperationRecord]:
         """Return a type's calls that ended after the faults, or that may still end."""
@@ -472,14 +499,14 @@ def backlog_at(run: RunResult, at_us: int) -> frozenset[int]:
 
 
 def _is_always_refused(run: RunResult, kind: type) -> bool:
-    """Return whether a type of operation has never succeeded, and had failed before any fault.
+    """Return whether a type of operation has never succeeded, and was refused before any fault.
 
     This stands in for the run without faults where a run cannot be extended.
     """
     calls = [call for call in run.history if type(call.call) is kind and call.outcome]
     first_us = first_fault_us(run.fault_records) or 0
-    has_failed_early = any((call.completed_us or 0) < first_us for call in calls)
-    return has_failed_early and not any(map(has_succeeded, calls))
+    early = (call for call in calls if (call.completed_us or 0) < first_us)
+    return any(map(is_refused, early)) and not any(map(has_succeeded, calls))
 
 
 def name_of(kind: type) -> str:

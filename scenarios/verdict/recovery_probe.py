@@ -29,7 +29,7 @@ from typing import ClassVar, Self
 
 from splitbrain.scenarios.checks import recovers, tolerance
 from splitbrain.scenarios.checks.evaluation import evaluate_checks
-from splitbrain.scenarios.checks.recovery_period import describe_control
+from splitbrain.scenarios.checks.recovery_period import describe_control, name_types
 from splitbrain.scenarios.checks.violation_kinds import error_as_violation, error_kind
 from splitbrain.scenarios.runs.caveats import Caveat
 from splitbrain.scenarios.runs.result import RunResult
@@ -51,6 +51,7 @@ from splitbrain.scenarios.verdict.simulator import (
     without_injections,
 )
 from splitbrain.sim.check.linearizable.activity import OBSERVED
+from splitbrain.sim.check.result import Result
 from splitbrain.sim.cluster import OperationRecord
 from splitbrain.sim.cluster.node import RunError
 from splitbrain.sim.programs.lifecycle import CannotRun
@@ -91,7 +92,7 @@ class RecoveryProbe(Experiment):
         self._control: RunResult | None = None
         self._error: RunError | None = None
         self._why_invalid = ""
-        self._is_cut_short = False  # whether an exception has left a listed check inconclusive
+        self._is_inconclusive = False  # whether an exception or silence has left a listed check so
         self._outcome = Outcome("the run cannot be extended any further")
 
     @classmethod
@@ -157,7 +158,7 @@ class RecoveryProbe(Experiment):
         if not is_violated(copy):
             if not self._is_for_relapse:
                 recovers.set_result(first, dict(copy.checks).get(recovers.NAME))
-            elif not (self._is_alone or self._is_cut_short):  # the other probe's verdict stands
+            elif not (self._is_alone or self._is_inconclusive):  # the other probe's verdict stands
                 return first
             if self._starts_early:  # the copy has had another load, so only this check counts
                 return self._extend_if_inconclusive(simulator)
@@ -204,21 +205,27 @@ class RecoveryProbe(Experiment):
         ]
         failing = [kind for kind in failing if kind not in excused]
         self._outcome = self._describe(result, failing, excused)
-        is_implicit = recovers.listed_bound_us(result.scenario) is None
-        if self._error is not None and not is_implicit:
-            cause = repr(self._error.__cause__ or self._error)
-            doubt = recovery.doubt_after_error(result, self._owed, cause)
-            if doubt is not None:
-                self._is_cut_short = True
-                recovers.set_result(result, doubt)
-                return
+        doubt = self._doubt(result, excused) if recovery.is_listed and not failing else None
+        if doubt is not None:
+            self._is_inconclusive = True
+            recovers.set_result(result, doubt)
+            return
         if self._is_for_relapse and not failing:  # keep the result for the initial recovery
             return
-        if is_implicit and not failing:  # a check that is not listed mostly passes silently
+        if not (recovery.is_listed or failing):  # a check that is not listed mostly passes silently
             is_served = not excused and self._error is None
             recovers.set_result(result, recovery.implicit_pass(result) if is_served else None)
         else:
             recovers.set_result(result, recovery.verdict(result, failing, excused))
+
+    def _doubt(self, result: RunResult, excused: list[type]) -> Result | None:
+        """Return an inconclusive result if some type has neither succeeded nor been refused."""
+        if self._error is not None:
+            cause = repr(self._error.__cause__ or self._error)
+            return self._recovery.doubt_after_error(result, self._owed, cause)
+        if self._recovery.unanswered_types(result, excused):
+            return self._recovery.verdict(result, (), excused)
+        return None
 
     def _describe(self, result: RunResult, failing: list[type], excused: list[type]) -> Outcome:
         """Say what became of each owed type. The detail of one that has succeeded is empty."""
@@ -239,8 +246,13 @@ class RecoveryProbe(Experiment):
             if is_demanded and isinstance(core, tolerance.Exemption):
                 why = f"{core.why}; {why}"
             caveat = Caveat.unchecked_service(why)
+        elif unanswered := self._recovery.unanswered_types(result, excused):
+            caveat = Caveat.unchecked_service(
+                f"no {name_types(unanswered)} is answered in a longer run, "
+                f"and such operations also fail {control}"
+            )
         elif excused:
-            text = f"that happens {control} too"
+            text = f"such operations also fail {control}"
         elif unserved:
             text = "a longer run has too few such calls to tell whether that lasts"
         elif self._starts_early:
@@ -387,7 +399,7 @@ class RelapseProbe(RecoveryProbe):
         if run is self.first and not self._recovery.unserved_types(run, self._owed):
             return self._describe(run, [], [])  # a `TrialProbe` has waited for these types too
         result = self._conclude_on_copy(simulator)
-        is_decisive = is_violated(result) or (self._is_cut_short and run.passed)
+        is_decisive = is_violated(result) or (self._is_inconclusive and run.passed)
         return replace(self._outcome, replacement=result if is_decisive else None)
 
 

@@ -1,5 +1,6 @@
 """Subclasses of Raft. All are safe, and those with a bug stop serving only under some fault."""
 
+from splitbrain.protocols.client import fail
 from splitbrain.protocols.consensus.raft.server import RaftServer
 
 
@@ -34,6 +35,18 @@ class NeverChecksQuorum(RaftServer):
 
     def reset_quorum_timer(self, ctx):
         pass
+
+
+class ServesNoReads(RaftServer):
+    """Refuses each read for the given ``reason``, or ignores it if there is none."""
+
+    reason: str = ""
+
+    def serve_as_leader(self, ctx, request):
+        if not self.machine.read_only(request.command):
+            super().serve_as_leader(ctx, request)
+        elif self.reason:
+            self.respond(ctx, request, fail(self.reason))
 
 
 class StopsCommitting(RaftServer):

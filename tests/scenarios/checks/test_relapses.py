@@ -104,7 +104,38 @@ def test_a_service_holds_exactly_if_it_is_alive_at_times():
 def test_a_relapse_that_the_run_without_faults_has_too_is_excused():
     result = run(closes="3s")
     assert result.passed and result.end_us == 5 * sb.SECOND
-    assert "happens without the faults too" in result.notes[0]
+    assert "also fail without the faults" in result.notes[0] and not result.caveats
+
+
+@pytest.mark.moderate
+@pytest.mark.parametrize("closes", ["500ms", "3s"], ids=["before-the-fault", "relapse"])
+@pytest.mark.parametrize("probing", ["copy", "in-place"])
+def test_a_listed_check_accepts_a_refusal_but_no_timeout(closes, probing):
+    listed = {"checks": ["linearizable", "recovers"]}
+    refusing, silent = (
+        run_scenario(
+            scenario(listed, closes=closes, is_silent=is_silent), 1, trace=False, probing=probing
+        )
+        for is_silent in (False, True)
+    )
+    assert dict(refusing.checks)["recovers"] == "ok"
+    found = dict(silent.checks)["recovers"]
+    assert found == "unknown" and not found.vacuous
+    assert "a timeout is no correct refusal" in found.why
+
+
+@pytest.mark.moderate
+def test_silence_that_the_faults_did_not_cause_is_a_caveat_of_the_implicit_check():
+    result = run(closes="900ms", is_silent=True)
+    (caveat,) = result.caveats
+    assert result.passed and "no get or put is answered in a longer run" in caveat.text
+
+
+@pytest.mark.moderate
+def test_a_listed_check_takes_a_call_that_hangs_for_a_relapse():
+    # The calls hang from 2.2 s on, and reach their deadline of 5 s only after the run.
+    verdict = run({"checks": ["recovers"]}, down=FOREVER, is_silent=True).verdict
+    assert verdict == "violated" and "but no " in verdict.why
 
 
 @pytest.mark.moderate

@@ -63,6 +63,18 @@ def test_a_subclass_that_stops_serving_without_any_fault_is_violated():
     assert verdict_of_recovers(run(f"{MODULE}:StopsCommitting")) == "violated"
 
 
+@pytest.mark.parametrize(
+    ("reason", "is_violated"), [("", True), ("overloaded", True), ("not supported", False)]
+)
+def test_a_subclass_may_refuse_a_type_but_must_answer_it(reason, is_violated):
+    traffic = {"clients": 2, "think": "100ms", "client": {"deadline": "500ms"}}
+    checks = [{"recovers": {"tolerates": "auto", "bound": "4s"}}]
+    keys = {"parameters": {"reason": reason}, "traffic": traffic, "checks": checks}
+    result = run(f"{MODULE}:ServesNoReads", **keys)
+    assert ("but no new get succeeded" in result.verdict.why) == is_violated
+    assert result.conclusion.outcomes["recovery"].is_extended
+
+
 def test_a_partial_partition_is_tolerated_only_with_pre_vote_and_check_quorum():
     assert verdict_of_recovers(run(f"{MODULE}:NeverChecksQuorum", DEAF_LEADER)) == "violated"
     stalled = run("raft", DEAF_LEADER, parameters={"check_quorum": False})
