@@ -291,6 +291,7 @@ class Release(NamedTuple):
         """Whether ``fuzz-*`` has its aimed cases and deals its draws.
 
         It then also follows a subclass's defaults, and gives a detector's subclass longer bounds.
+        There and under ``checks: auto``, a subclass must not always refuse a type of operation.
         """
         return self >= (1, 1)
 

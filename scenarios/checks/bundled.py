@@ -303,7 +303,11 @@ BUNDLED_CHECKS: dict[str, Check] = {
             recovers.PARAMETERS,
             recovers.check_recovers,
             obligations=recovers.OBLIGATIONS,
-            parsers={"bound_us": recovers.parse_bound, "tolerates": parse_tolerance},
+            parsers={
+                "bound_us": recovers.parse_bound,
+                "tolerates": parse_tolerance,
+                "may_refuse": recovers.parse_refusable,
+            },
         ),
         Check(
             "jobs",

@@ -9,10 +9,11 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import replace
-from typing import Any
+from typing import Any, NamedTuple
 
 from splitbrain.scenarios.checks.checker_inputs import down_times, stable_from
 from splitbrain.scenarios.checks.histories import operations_of
+from splitbrain.scenarios.checks.unanswered_calls import received_calls, usual_wait_us
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.traffic.spec import Traffic
 from splitbrain.sim.check.availability import discount_client_pauses
@@ -21,9 +22,18 @@ from splitbrain.sim.check.result import Result, Unknown
 from splitbrain.sim.cluster import OperationRecord
 from splitbrain.sim.units import format_duration
 
+NAME = "progress"
 
-def check_progress(run: RunResult, p: Mapping[str, Any]) -> Result:
-    """Check that operations succeed within the bound after the last fault, or after ``from``."""
+
+class _Selection(NamedTuple):
+    """The operations that were invoked after ``stable_us``, and those from before a last fault."""
+
+    stable_us: int
+    records: list[OperationRecord]
+    earlier: list[OperationRecord]
+
+
+def _select(run: RunResult, p: Mapping[str, Any]) -> _Selection:
     records = discount_client_pauses(operations_of(run), run.cluster.lifecycle, run.scenario.nodes)
     # A workload also calls nodes that have crashed for good, and no protocol can answer there.
     downs = down_times(run).items()
@@ -31,12 +41,42 @@ def check_progress(run: RunResult, p: Mapping[str, Any]) -> Result:
     gone = {node: start for node, spans in downs for start, end in spans if end > run.end_us}
     records = [r for r in records if r.node not in gone or r.invoked_us < gone[r.node]]
     earlier: list[OperationRecord] = []
-    if p["from_us"] != "":  # the default, "", means that the scenario gives no `from`
+    if p.get("from_us", "") != "":  # the default, "", means that the scenario gives no `from`
         stable_us = run.startup_us + p["from_us"]
     elif stable_us := stable_from(run):
         # At the very instant of the last recovery the node may not be back yet.
         earlier = [r for r in records if r.invoked_us <= stable_us and r.node not in gone]
         records = [record for record in records if record.invoked_us > stable_us]
+    return _Selection(stable_us, records, earlier)
+
+
+def suspicious_deadlines(run: RunResult) -> dict[int, int]:
+    """Return the deadline of each call that has been pending suspiciously long, by its id.
+
+    That is twice as long as the slowest success, or half of the bound.
+    """
+    if all(call.outcome for call in run.history):
+        return {}
+    pending = {call.id for call in received_calls(run) if call.outcome is None}
+    retry_us = _retry_intervals(run)
+    deadlines_us: dict[int, int] = {}
+    for p in (spec.parameters for spec in run.scenario.checks if spec.id == NAME):
+        stable_us, records, earlier = _select(run, p)
+        starts_us = {one.id: one.invoked_us for one in records if one.invoked_us >= stable_us}
+        starts_us |= {
+            one.id: stable_us + retry_us[one.node] for one in earlier if one.node in retry_us
+        }
+        wait_us = min(usual_wait_us(records, stable_us), p["bound_us"] // 2)
+        for call, start_us in starts_us.items():
+            if call in pending and run.end_us - start_us > wait_us:
+                due_us = start_us + p["bound_us"]
+                deadlines_us[call] = min(due_us, deadlines_us.get(call, due_us))
+    return deadlines_us
+
+
+def check_progress(run: RunResult, p: Mapping[str, Any]) -> Result:
+    """Check that operations succeed within the bound after the last fault, or after ``from``."""
+    stable_us, records, earlier = _select(run, p)
     found = check_bounded_progress(
         records,
         stable_us=stable_us,

@@ -11,7 +11,7 @@ With ``tolerates``, service is also owed under faults that never end, if they le
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING
 
 from splitbrain.scenarios.checks import tolerance
@@ -28,6 +28,7 @@ from splitbrain.scenarios.checks.recovery_period import Relapse as Relapse
 from splitbrain.scenarios.checks.recovery_period import describe_calls as describe_calls
 from splitbrain.scenarios.checks.recovery_period import name_of as name_of
 from splitbrain.scenarios.checks.tolerance import Core, default_bound_us
+from splitbrain.scenarios.model import AUTO
 from splitbrain.scenarios.runs.fault_entries import name_fault
 from splitbrain.scenarios.runs.result import SERVICE_RESUMES
 from splitbrain.sim.check.evidence import Evidence
@@ -42,7 +43,7 @@ if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
 
 NAME = tolerance.CHECK
-PARAMETERS: Mapping[str, int | str] = {"bound_us": 0, "tolerates": tolerance.NONE}
+PARAMETERS: Mapping[str, int | str] = {"bound_us": 0, "tolerates": tolerance.NONE, "may_refuse": ""}
 OBLIGATIONS = (RECOVERS, SERVICE_RESUMES)
 OFF = -1
 """The value of ``bound_us`` that switches the check off."""
@@ -57,17 +58,44 @@ def parse_bound(value: object) -> int:
     return bound_us
 
 
+def parse_refusable(value: object) -> tuple[str, ...]:
+    """Parse ``may_refuse``, or raise FieldError."""
+    names = value if isinstance(value, list | tuple) else [value]
+    if not all(isinstance(name, str) and name.isidentifier() for name in names):
+        raise FieldError(value, "a list of types of operation, such as [cas, append]")
+    return tuple(name.lower() for name in names)
+
+
+def may_always_refuse(scenario: Scenario, kind: type) -> bool:
+    """Return whether a subclass may refuse every call of a type that its bundled class serves."""
+    listed = tolerance.parameters_of(scenario)
+    is_demanded = "may_refuse" in listed or listed.get("tolerates") == AUTO
+    if not (is_demanded and scenario.release.widens_search):
+        return True
+    return name_of(kind) in listed.get("may_refuse", ())
+
+
+def allow_refusal(scenario: Scenario, kinds: Iterable[type]) -> str:
+    """Say how to let a subclass refuse these types, besides those that it already may."""
+    allowed = tolerance.parameters_of(scenario).get("may_refuse", ())
+    names = f"[{', '.join(sorted({*allowed, *map(name_of, kinds)}))}]"
+    return (
+        f"If the refusal is correct, put `recovers: {{may_refuse: {names}}}` in `checks`; "
+        f'for a `fuzz-*` scenario, pass `--set "checks.recovers.may_refuse={names}"`'
+    )
+
+
 def listed_bound_us(scenario: Scenario) -> int | None:
     """Return the ``bound`` that a scenario lists, 0 for the default, or None if it is implicit.
 
-    Beside other checks, an entry that has only ``tolerates`` leaves the check implicit: a run
-    without faults, for example, must not become inconclusive by it.
+    Beside other checks, an entry that has only ``tolerates`` or ``may_refuse`` leaves the check
+    implicit: a run without faults, for example, must not become inconclusive by it.
     """
     listed = next((spec.parameters for spec in scenario.checks if spec.id == NAME), None)
     if listed is None:
         return None
-    only_tolerates = "tolerates" in listed and "bound_us" not in listed
-    return None if only_tolerates and len(scenario.checks) > 1 else int(listed.get("bound_us", 0))
+    is_implicit = bool(listed) and "bound_us" not in listed
+    return None if is_implicit and len(scenario.checks) > 1 else int(listed.get("bound_us", 0))
 
 
 def is_enabled(scenario: Scenario) -> bool:

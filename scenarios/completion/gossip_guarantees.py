@@ -15,6 +15,7 @@ from splitbrain.scenarios.completion.guarantees import (
 )
 from splitbrain.scenarios.completion.rumor_sources import first_running_survives
 from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.process.class_loading import is_bundled_protocol
 from splitbrain.scenarios.traffic.spec import WorkItem
 
 _MIN_EXCHANGED = 0.01  # the least probability that both a gossip request and its answer arrive
@@ -39,6 +40,8 @@ def gossip_guarantees(scenario: Scenario, site: Any, conditions: Conditions) -> 
     cycle_us = site.period_us + 2 * conditions.network.slowest_us
     cycles = _cycles_to_spread(site, len(scenario.nodes), conditions)
     yield Guarantee("delivered-to-all", cycles * cycle_us, unless)
+    if not unless and scenario.release.widens_search and not is_bundled_protocol(type(site)):
+        yield Guarantee("recovers", options={"may_refuse": []})
 
 
 def _cycles_to_spread(site: Any, n_nodes: int, conditions: Conditions) -> int:

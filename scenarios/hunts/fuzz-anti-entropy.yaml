@@ -50,5 +50,6 @@ draw:
   bundled_dealing: {except: []}  # consecutive seeds try every value of each entry
 checks:
   - converged: {field: store}
+  - recovers: {may_refuse: []}  # a subclass must serve each type of operation
 duration: 26s
 seeds: [1, 2, 3]

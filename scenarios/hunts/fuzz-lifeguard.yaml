@@ -106,5 +106,6 @@ draw:
 checks:
   - eventually-perfect: {bound: 38s}
   - finally: {that: "splitbrain.protocols.membership.swim:all_agree"}
+  - recovers: {may_refuse: []}  # a subclass must serve each type of operation
 duration: 76s
 seeds: [1, 2, 3]

@@ -54,5 +54,6 @@ checks:
   - progress: {bound: 4500ms, from: 100ms}
   - eventual-leader: {bound: 2s}
   - converged: {field: machine}
+  - recovers: {may_refuse: []}  # a subclass must serve each type of operation
 duration: 5s
 seeds: [1, 2, 3]

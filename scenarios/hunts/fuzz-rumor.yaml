@@ -76,5 +76,6 @@ draw:
 checks:
   - delivered-to-all: {bound: 6s}  # 40 cycles, or 20 if a clock was set back
   - always: {that: "splitbrain.protocols.dissemination.rumor:counters_are_within_limits"}
+  - recovers: {may_refuse: []}  # a subclass must serve each type of operation
 duration: 15s
 seeds: [1, 2, 3]

@@ -80,5 +80,6 @@ draw:
 checks:
   - eventually-perfect: {bound: 14s}
   - finally: {that: "splitbrain.protocols.membership.swim:all_agree"}
+  - recovers: {may_refuse: []}  # a subclass must serve each type of operation
 duration: 51s
 seeds: [1, 2, 3]

@@ -4,8 +4,11 @@ from __future__ import annotations
 
 from typing import Literal, NamedTuple
 
-CaveatKind = Literal["service-not-checked", "service-not-owed", "recovery-not-tested"]
-"""Nothing demanded service; only a part of it was demanded; or the run had too few late calls."""
+CaveatKind = Literal[
+    "service-not-checked", "service-not-owed", "recovery-not-tested", "calls-not-served"
+]
+"""Nothing demanded service; only a part of it was demanded; the run had too few late calls; or some
+calls were never served, which may be by design or by chance."""
 
 
 class Caveat(NamedTuple):

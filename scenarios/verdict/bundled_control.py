@@ -11,17 +11,18 @@ which the same faults may hit harder.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any, Self
 
 from splitbrain.scenarios.checks import recovers, tolerance
 from splitbrain.scenarios.model import CheckSpec, ControlFinding, Scenario
-from splitbrain.scenarios.process.class_defaults import bundled_counterpart
+from splitbrain.scenarios.process.class_defaults import bundled_base, bundled_counterpart
 from splitbrain.scenarios.process.node_kinds import Kind, Kinds
 from splitbrain.scenarios.process.parameters import accepted_keys
 from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.scenarios.traffic.workload import operations_of
 from splitbrain.scenarios.verdict.conclusion import check_with
 from splitbrain.scenarios.verdict.experiment import Experiment, Outcome
 from splitbrain.scenarios.verdict.recovery_probe import RecoveryProbe, RelapseProbe
@@ -102,23 +103,36 @@ def _control_scenario(run: RunResult, bound_us: int) -> Scenario:
 def as_bundled(scenario: Scenario) -> Scenario:
     """Return a seed's scenario with the bundled class in place of a subclass or a seeded bug.
 
-    The parameters stay, including the subclass's defaults, unless only the subclass has them.
-    Nothing is measured.
+    The parameters and the workload stay, including the subclass's defaults, unless only the
+    subclass has them. Nothing is measured.
     """
-    (kind,) = scenario.right
-    bundled = bundled_counterpart(kind.protocol)
-    known = accepted_keys(bundled)
+    kinds = Kinds(tuple(map(_with_bundled_class, scenario.right)))
+    operations = {name for cls in kinds.classes for name in operations_of(cls)}
 
-    def without_own(parameters: Mapping[str, Any]) -> dict[str, Any]:
+    def without_own(parameters: Mapping[str, Any], of: Iterable[Kind]) -> dict[str, Any]:
+        known = {key for kind in of for key in accepted_keys(kind.protocol)}
         return {key: value for key, value in parameters.items() if key in known}
 
+    parameters = without_own(scenario.parameters, kinds)
+    for kind in kinds:
+        if section := scenario.parameters.get(kind.name):
+            parameters[kind.name] = without_own(section, [kind])
     return replace(
         scenario,
-        right=Kinds((Kind("", bundled, scenario.nodes),)),
+        right=kinds,
         mistake=None,
-        parameters=without_own(scenario.parameters),
-        node_parameters={node: without_own(own) for node, own in scenario.node_parameters.items()},
+        parameters=parameters,
+        workload=tuple(item for item in scenario.workload if item.invoke in operations),
+        node_parameters={
+            node: without_own(own, kinds.at(node)) for node, own in scenario.node_parameters.items()
+        },
         metrics=(),
         sometimes={},
         takes_measures=False,
     )
+
+
+def _with_bundled_class(kind: Kind) -> Kind:
+    if bundled_base(kind.protocol.cls) is None:
+        return kind
+    return replace(kind, protocol=bundled_counterpart(kind.protocol))

@@ -84,8 +84,9 @@ class Notes:
         if self._has_finding():
             return []
         if self.late_summary:
-            return self._on_late_transactions(only_caveats)
-        notes = self._on_recovery(only_caveats)
+            notes = self._on_late_transactions(only_caveats)
+        else:
+            notes = self._on_recovery(only_caveats)
         stated = [note.caveat for note in notes]
         caveats = dict.fromkeys(outcome.caveat for outcome in self._outcomes.values())
         return notes + [_Note.of(one) for one in caveats if one and one not in stated]

@@ -9,7 +9,9 @@ from splitbrain.scenarios.verdict.bundled_control import BundledControl
 from splitbrain.scenarios.verdict.conclusion import Conclusion, check_with
 from splitbrain.scenarios.verdict.experiment import Experiment
 from splitbrain.scenarios.verdict.late_detection import LongerRun
+from splitbrain.scenarios.verdict.overdue_progress import OverdueProgress
 from splitbrain.scenarios.verdict.recovery_probe import RecoveryProbe, RelapseProbe
+from splitbrain.scenarios.verdict.silence import MissingReplies, Silence
 from splitbrain.scenarios.verdict.simulator import Simulator
 from splitbrain.scenarios.verdict.stranded import Stranded
 from splitbrain.scenarios.verdict.suppositions import Suppositions
@@ -19,9 +21,12 @@ EXPERIMENTS: tuple[type[Experiment], ...] = (
     RecoveryProbe,  # Does each type of operation succeed again?
     RelapseProbe,  # Do the types that were failing at the end come back?
     TransactionProbe,  # Can two-phase commit still write every key?
+    OverdueProgress,  # Do the calls that hang at the end meet their deadlines?
     LongerRun,  # Does an excused suspicion come in the end?
     BundledControl,  # Does the bundled Raft serve where a subclass stalls?
     BoundControl,  # Does the bundled class meet a bound that a subclass misses?
+    Silence,  # Does the bundled class serve the calls that a subclass leaves unanswered?
+    MissingReplies,  # Does a protocol of the user's own never answer some type of operation?
     Suppositions,  # Would the system have served if a fault had lasted?
 )
 

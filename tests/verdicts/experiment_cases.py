@@ -5,6 +5,7 @@ from typing import Any, NamedTuple
 import splitbrain as sb
 from splitbrain.protocols.commit.two_phase import TwoPhaseCommit
 from splitbrain.protocols.consensus.raft.server import RaftServer
+from splitbrain.protocols.dissemination.rumor import RumorMongering
 
 
 @sb.process(clock=True)
@@ -53,6 +54,31 @@ class NeverUnlocks(TwoPhaseCommit):
         held = self.locks
         super().apply_outcome(tx, commit)
         self.locks = self.locks if commit else held
+
+
+class MuteRumor(RumorMongering):
+    """Spreads a rumor, but does not tell its publisher."""
+
+    def publish(self, ctx, id, op):
+        self.sync_cycle_with_clock(ctx)
+        self.learn_rumor(ctx, op.rumor)
+
+
+@sb.process(clock=True)
+class HangingStore:
+    """Ignores every request from ``hangs_us`` on, and the operations named in ``ignored``."""
+
+    initial: sb.Machine | None = None
+    hangs_us: int = 10**12
+    ignored: str = ""
+    machine: sb.Machine | None = sb.volatile(None)
+
+    @sb.on(sb.Request)
+    def receive_request(self, ctx, src, request):
+        if ctx.now() < self.hangs_us and type(request.command).__name__ != self.ignored:
+            machine = self.initial if self.machine is None else self.machine
+            self.machine, result = machine.apply(request.command)
+            ctx.send(src, sb.Response(request.session, request.sequence, sb.ok(result)))
 
 
 class Case(NamedTuple):
@@ -113,6 +139,22 @@ LATE_SUSPICION = {
 }
 
 
+MUTE_RUMOR = {"protocol": f"{__name__}:MuteRumor", "nodes": 3, "checks": "auto"}
+HANGING_STORE = {
+    "protocol": f"{__name__}:HangingStore",
+    "parameters": {"hangs": "1s"},
+    "nodes": 1,
+    "traffic": {"clients": 1, "think": "100ms", "keys": 1, "mix": {"get": "50%", "put": "50%"}},
+    "checks": [{"progress": {"bound": "3s"}}],
+    "duration": "2s",
+}
+STORE_WITHOUT_CAS = HANGING_STORE | {
+    "parameters": {"ignored": "Cas"},
+    "traffic": {"clients": 1, "think": "30ms", "keys": 1, "client": {"deadline": "100ms"}},
+    "checks": ["linearizable"],
+}
+
+
 def _unfair_bound():
     """Return ``fuzz-raft`` for a correct Raft whose batches take longer than its time bound."""
     changes = {"draw": None, "nemesis": None, "faults": [], "nodes": 3, "parameters__batch": "1m"}
@@ -123,6 +165,9 @@ CASES = {
     "recovery": Case(_store(), "violated", "no put succeeded"),
     "relapse": Case(_store(grace="700ms"), "violated", "but no put succeeded from"),
     "late-transactions": Case(LEAKED_LOCKS, "violated", "cannot commit a transaction"),
+    "overdue-progress": Case(HANGING_STORE, "violated", "did not complete within 3s"),
+    "silence": Case(MUTE_RUMOR, "violated", "gives no answer to publish at n1"),
+    "missing-replies": Case(STORE_WITHOUT_CAS, "ok", "no cas ever got a reply"),
     "longer-run": Case(LATE_SUSPICION, "ok", "all 2 checks hold"),
     "bundled-control": Case(EXCUSED_RAFT, "ok", "service was not checked"),
     "bound-control": Case(_unfair_bound(), "unknown", "the bundled class too misses"),
