@@ -11,7 +11,7 @@ stay. ``docs/compatibility.md`` describes each case:
 
 * ``converged`` and ``jobs``: `Release.allows_for_unfinished_work`, `Release.allows_for_spreading`
 * ``recovers``: `Release.extends_runs`, `Release.judges_end_of_recovery`,
-  `Release.recovers_from_actual_end`, `Release.demands_service`
+  `Release.recovers_from_actual_end`, `Release.demands_service`, `Release.widens_search`
 * ``progress``: `Release.checks_retries_only_if_generated`
 * ``raft-logs``: `Release.places_restarted_lists`
 * the checks that ``auto`` chooses: `Release.demands_service`, `Release.fits_activity_to_faults`
@@ -292,6 +292,7 @@ class Release(NamedTuple):
 
         It then also follows a subclass's defaults, and gives a detector's subclass longer bounds.
         There and under ``checks: auto``, a subclass must not always refuse a type of operation.
+        A subclass of Raft owes service with unusual settings too, such as learners.
         """
         return self >= (1, 1)
 

@@ -90,9 +90,14 @@ class Damage(NamedTuple):
         """Return whether two nodes can talk in both directions."""
         return self.reaches(a, b) and self.reaches(b, a)
 
-    def majorities(self, nodes: Sequence[NodeId]) -> Iterator[list[NodeId]]:
-        """Yield majorities of ``nodes`` that are up, steady and fully connected."""
-        needed = len(nodes) // 2 + 1
+    def majorities(
+        self, nodes: Sequence[NodeId], voter_sets: Sequence[Sequence[NodeId]] = ()
+    ) -> Iterator[list[NodeId]]:
+        """Yield groups of ``nodes`` that are up, steady and fully connected.
+
+        Each has a majority of every set of voters. By default, all nodes vote.
+        """
+        voter_sets = voter_sets or [nodes]
         running = [node for node in nodes if node not in self.stopped and node not in self.unsteady]
         pairs = combinations(running, 2) if self.cuts else ()
         broken = [(a, b) for a, b in pairs if not self.are_linked(a, b)]
@@ -101,9 +106,9 @@ class Damage(NamedTuple):
             if not candidates:
                 return
             group = candidates.pop()
-            if len(group) < needed:
-                continue
             members = set(group)
+            if any(2 * len(members.intersection(voters)) <= len(voters) for voters in voter_sets):
+                continue
             cut_off = next((a for a, b in broken if a in members and b in members), None)
             if cut_off is None:
                 yield group

@@ -1,18 +1,19 @@
 """The settings under which a correct system may not serve, although a majority is connected.
 
-An *exclusion* is a setting with which correct Raft can stall for good. A *limit* is a level of loss
-or latency beyond which we cannot tell whether a minute is enough. Limits are cautious, so they
+An *exclusion* is a setting under which no service is owed. An *unusual setting*, such as a short
+session, makes correct Raft stall in some scenarios but not in most. A *limit* is a level of loss or
+latency beyond which we cannot tell whether a minute is enough. The last two are cautious, so they
 apply only if there is no control; see `splitbrain.scenarios.verdict.bundled_control`.
 
-Both are read from the finished run, so they follow whatever a seed draws or the shrinker edits.
+All are read from the finished run, so they follow whatever a seed draws or the shrinker edits.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from typing import TYPE_CHECKING
 
-from splitbrain.protocols.values import MINUTE
+from splitbrain.protocols.values import MINUTE, NodeId
 from splitbrain.scenarios.checks import raft_timing
 from splitbrain.scenarios.checks.network_summary import NetworkSummary
 from splitbrain.scenarios.process.profiles import profile_of_kinds
@@ -21,12 +22,18 @@ from splitbrain.sim.faults import faults as f
 
 if TYPE_CHECKING:
     from splitbrain.protocols.consensus.raft.options import RaftOptions
+    from splitbrain.scenarios.checks.connectivity import Damage
     from splitbrain.scenarios.model import Scenario
     from splitbrain.scenarios.runs.result import RunResult
 
 _MAX_LOSS = 0.2
 _MIN_ELECTION_CHANCE = 0.05  # that no message of a bare majority's pre-vote and vote is lost
 _MAX_DRIFT_PPM = 100_000
+_PINNED = "a pinned client cannot look for another server"
+_DEPOSED_LEADER = (
+    "with `max_uncommitted` and without `check_quorum`, a deposed leader may tell its clients to "
+    "wait for ever"
+)
 
 
 def is_raft(scenario: Scenario) -> bool:
@@ -55,8 +62,8 @@ def exclusions(run: RunResult) -> Iterator[str]:
     traffic = run.scenario.traffic
     if traffic is None or not run.cluster.get_or_create_shared_state(ClientLoops).loops:
         yield "only generated `traffic` can go on after the end of the run"
-    elif traffic.pinned:
-        yield "a pinned client cannot look for another server"
+    elif traffic.pinned and not _forwards_from_every_server(run):
+        yield _PINNED
     for record in run.fault_records:
         if record.acted and _is_beyond_crashes(record.fault):
             yield f"the {record.fault.noun} can do more harm than a crash"
@@ -65,8 +72,6 @@ def exclusions(run: RunResult) -> Iterator[str]:
         yield "corrupted messages are delivered"
     if any(kind in ("join", "leave") for _, _, kind in run.cluster.lifecycle):
         yield "nodes join or leave"
-    if is_raft(run.scenario):
-        yield from _raft_exclusions(run)
 
 
 def may_have_unreachable_leader(run: RunResult) -> bool:
@@ -77,6 +82,12 @@ def may_have_unreachable_leader(run: RunResult) -> bool:
     return any(not options.forward for options in raft_options(run))
 
 
+def _forwards_from_every_server(run: RunResult) -> bool:
+    all_options = raft_options(run)
+    forwards = bool(all_options) and all(options.forward for options in all_options)
+    return forwards and not why_voters_may_differ(run)  # a removed server knows no leader
+
+
 def _is_beyond_crashes(fault: f.Fault) -> bool:
     if isinstance(fault, f.Link):
         return bool(fault.corrupt) and fault.corrupt_mode == "deliver"
@@ -84,25 +95,90 @@ def _is_beyond_crashes(fault: f.Fault) -> bool:
     return loses_writes or fault.does_lasting_damage
 
 
-def _raft_exclusions(run: RunResult) -> Iterator[str]:
+# -- unusual settings -----------------------------------------------------------------------------
+
+
+def unusual_settings(run: RunResult) -> Iterator[str]:
+    """Yield why only a control can show that Raft must serve in this run."""
+    traffic = run.scenario.traffic
+    if traffic is not None and traffic.pinned:
+        yield _PINNED
+    if why := why_voters_may_differ(run):
+        yield why
+    for options in raft_options(run):
+        if _may_stay_overloaded(options):
+            yield _DEPOSED_LEADER
+        if 0 < options.session_lifetime_us < MINUTE:
+            yield "the clients' sessions may expire"
+
+
+def why_voters_may_differ(run: RunResult) -> str:
+    """Say why Raft's voters may not be the scenario's nodes, or return ""."""
+    scenario = run.scenario
+    if not is_raft(scenario):
+        return ""
     from splitbrain.protocols.consensus.raft.membership import ChangeMembership
 
-    scenario = run.scenario
     sections = (scenario.parameters, *scenario.node_parameters.values())
     if any(section.get(key) for section in sections for key in ("members", "voters", "learners")):
-        yield "the voters may not be the scenario's nodes"
+        return "the voters may not be the scenario's nodes"
     # A call that has failed, as one does that finds no leader, has changed nothing.
     calls = (one.call for one in run.history if one.outcome is None or one.outcome.kind != "fail")
     if any(isinstance(call, ChangeMembership) and call.changes for call in calls):
-        yield "the workload changes the voters"
-    for options in raft_options(run):
-        if options.max_uncommitted and not options.check_quorum:
-            yield (
-                "with `max_uncommitted` and without `check_quorum`, a deposed leader may tell its "
-                "clients to wait for ever"
-            )
-        if 0 < options.session_lifetime_us < MINUTE:
-            yield "the clients' sessions may expire"
+        return "the workload changes the voters"
+    return ""
+
+
+def final_voter_sets(run: RunResult) -> list[tuple[NodeId, ...]]:
+    """Return the sets of voters whose majorities Raft may need at the end of a run.
+
+    A server uses the latest configuration in its log, and any that is not known to be superseded by
+    a committed one may prevail (dissertation §4.1). A joint configuration has two sets. The list is
+    empty if the voters are simply the scenario's nodes.
+    """
+    if not why_voters_may_differ(run):
+        return []
+    nodes = (run.cluster.nodes[node] for node in run.scenario.nodes)
+    servers = [node.process for node in nodes if node.up]
+    committed = (
+        index
+        for server in servers
+        for index, _ in server.configurations
+        if index <= server.commit_index
+    )
+    last_committed = max(committed, default=0)
+    current = (
+        configuration
+        for server in servers
+        for index, configuration in server.configurations
+        if index >= last_committed
+    )
+    voter_sets = (voters for one in current for voters in (one.voters, one.voters_outgoing))
+    return sorted(set(filter(None, voter_sets)))
+
+
+def why_luck_decides(run: RunResult, damage: Damage, core: Collection[NodeId]) -> str:
+    """Say why service depends on which server happens to lead, or return "".
+
+    A control cannot settle these cases, because each of its seeds may elect a luckier leader.
+    """
+    assert run.scenario.traffic is not None
+    traffic, nodes = run.scenario.traffic, run.scenario.nodes
+    outsiders = [node for node in nodes if node not in core and node not in damage.stopped]
+    # An outsider may be the leader, and out of reach of the server that should forward to it.
+    if traffic.pinned and any(damage.reaches(node, own) for node in outsiders for own in core):
+        return _PINNED
+    if any(map(_may_stay_overloaded, raft_options(run))):
+        from splitbrain.protocols.consensus.raft.state import LEADER
+
+        leaders = [node for node in outsiders if run.cluster.nodes[node].process.role is LEADER]
+        if any(damage.are_linked(client, node) for client in traffic.names for node in leaders):
+            return _DEPOSED_LEADER
+    return ""
+
+
+def _may_stay_overloaded(options: RaftOptions) -> bool:
+    return bool(options.max_uncommitted) and not options.check_quorum
 
 
 # -- limits ---------------------------------------------------------------------------------------
@@ -139,6 +215,8 @@ def exceeded_limits(run: RunResult, bound_us: int) -> Iterator[str]:
         yield "the servers have different options"
     for options in all_options:
         yield from raft_timing.why_not_timely(options, network, bound_us)
+        if not (options.pre_vote or options.sticky_leader) and why_voters_may_differ(run):
+            yield "a removed server may depose every leader"  # dissertation §4.2.3
     if scenario.traffic is not None:
         client = scenario.traffic.options
         patience_us = min(client.timeout_us, client.deadline_us or client.timeout_us)

@@ -11,7 +11,7 @@ The idea is that of TigerBeetle's "Simulation Testing For Liveness" (2023).
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from splitbrain.protocols.values import MINUTE, NodeId
@@ -19,8 +19,11 @@ from splitbrain.scenarios.checks.connectivity import Damage, is_steady_loss, las
 from splitbrain.scenarios.checks.service_limits import (
     exceeded_limits,
     exclusions,
+    final_voter_sets,
     is_raft,
     raft_options,
+    unusual_settings,
+    why_luck_decides,
 )
 from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.process.profiles import profile_of_kinds
@@ -141,11 +144,35 @@ def find_core(run: RunResult, damage: Damage) -> Core | Exemption:
         return Exemption(control.why)
     if why := next(exclusions(run), ""):
         return Exemption(why)
+    is_controlled = control.state == "is-control" or has_control(scenario)
+    if why := next(unusual_settings(run), ""):
+        is_demanded = is_controlled and scenario.release.widens_search
+        return _core_with_unusual_settings(run, damage) if is_demanded else Exemption(why)
     core = reachable_majority(run, damage)
-    if isinstance(core, Exemption) or control.state == "is-control" or has_control(scenario):
+    if isinstance(core, Exemption) or is_controlled:
         return core
     why = exceeded_limit(run)
     return Exemption(why) if why else core
+
+
+def _core_with_unusual_settings(run: RunResult, damage: Damage) -> Core | Exemption:
+    """Return the core of a Raft whose voters may change, or whose clients may be pinned."""
+    core = reachable_majority(run, damage, final_voter_sets(run))
+    if isinstance(core, Exemption):
+        return core
+    if why := why_luck_decides(run, damage, core.servers):
+        return Exemption(why)
+    traffic = run.scenario.traffic
+    if traffic is None or not traffic.pinned:
+        return core
+    stranded = core.stranded_clients.union(
+        client
+        for client in traffic.names
+        if run.cluster.nodes[client].process.servers[0] not in core.servers
+    )
+    if len(stranded) == len(traffic.names):
+        return Exemption("no pinned client can reach the majority through its server")
+    return core._replace(stranded_clients=stranded)
 
 
 def exceeded_limit(run: RunResult) -> str:
@@ -155,7 +182,9 @@ def exceeded_limit(run: RunResult) -> str:
     return next(exceeded_limits(run, bound_us), "")
 
 
-def reachable_majority(run: RunResult, damage: Damage) -> Core | Exemption:
+def reachable_majority(
+    run: RunResult, damage: Damage, voter_sets: Sequence[Sequence[NodeId]] = ()
+) -> Core | Exemption:
     """Return the core that this damage leaves, whatever else may keep it from serving."""
     scenario, tolerance = run.scenario, tolerance_of(run)
     if tolerance == NONE:
@@ -164,8 +193,8 @@ def reachable_majority(run: RunResult, damage: Damage) -> Core | Exemption:
     servers = scenario.kinds.servers or scenario.nodes
     clients = scenario.kinds.callers or scenario.traffic.names
     servers = tuple(node for node in servers if node not in clients)
-    why = "no majority of the servers is up and fully connected"
-    for core in damage.majorities(servers):
+    why = f"no majority of the {'voters' if voter_sets else 'servers'} is up and fully connected"
+    for core in damage.majorities(servers, voter_sets):
         partly_linked = [
             node
             for node in servers

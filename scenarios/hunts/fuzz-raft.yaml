@@ -261,7 +261,7 @@ draw:
              partition: {from: [n1, n2, n3], to: trigger}, optional: true}
       - {}
   bundled_lasting_faults:
-    # Only with these settings does a connected majority owe service; see docs/recovery.md.
+    # Only with these settings does the bundled class itself owe service; see docs/recovery.md.
     every_case:
       needs: {workload.0.times: 1, workload.1.times: 1, workload.2.times: 1, workload.3.times: 1,
               workload.5.times: 1, workload.6.times: 1, workload.7.times: 1,
@@ -456,6 +456,6 @@ checks:
   - eventual-leader: {bound: 3500ms}
   - finally: {that: "splitbrain.protocols.consensus.raft.invariants:members_converged"}
   - always: {that: "splitbrain.protocols.consensus.raft.invariants:leases_are_backed"}
-  - recovers: {tolerates: auto}  # skips a seed that changes the voters, for example
+  - recovers: {tolerates: auto}
 duration: 5s
 seeds: [1, 2, 3]

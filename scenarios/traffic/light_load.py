@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from itertools import cycle, islice
 
+from splitbrain.protocols.clients.messages import SESSION_EXPIRED
 from splitbrain.protocols.machines import is_read_only
 from splitbrain.scenarios.traffic.client_nodes import FinalReads
 from splitbrain.scenarios.traffic.generators import command_of_type
@@ -33,6 +34,7 @@ class LightLoad:
         self._final_reads = cluster.get_or_create_shared_state(FinalReads)
         self._calls = 0
         self._exhausted: set[ClientLoop] = set()
+        self._expired_by_client: dict[str, type] = {}
         traffic = cluster.get_or_create_shared_state(ClientLoops)
         latest = traffic.latest_by_type()
         loops = traffic.loops.values()
@@ -46,6 +48,19 @@ class LightLoad:
         callers = min(len(loops), max(_MIN_CALLERS, len(loops) // 5))
         for _ in range(callers):
             cluster.engine.call_later(1, self._tick, None)
+
+    def repeat_expired_calls(self) -> None:
+        """Let a client whose session has expired make a call of the same type in its new session.
+
+        The load's pauses may outlast a session. Every other write then fails, and those could be
+        just the ones of a wanted type.
+        """
+
+        def note(call: OperationRecord) -> None:
+            if call.outcome and call.outcome.value == SESSION_EXPIRED:
+                self._expired_by_client[call.node] = type(call.call)
+
+        self._cluster.on_complete.append(note)
 
     def _tick(self, _: None) -> None:
         # All clients take turns, because any of them may hold a lock that the others wait for.
@@ -64,6 +79,9 @@ class LightLoad:
         return node is not None and node.up and not loop.pending and loop not in self._exhausted
 
     def _next_command(self, loop: ClientLoop) -> object:
+        expired = self._expired_by_client.pop(loop.name, None)
+        if expired is not None and expired in self._wanted:
+            return command_of_type(loop.caller, expired)
         self._turns[loop] += 1
         reads = [kind for kind in self._wanted if kind in self._unread and self._reads_first()]
         if not reads and (not self._wanted or self._turns[loop] % 2 == 0):

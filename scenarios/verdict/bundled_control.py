@@ -17,6 +17,7 @@ from functools import partial
 from typing import Any, Self
 
 from splitbrain.scenarios.checks import recovers, tolerance
+from splitbrain.scenarios.checks.service_limits import final_voter_sets, unusual_settings
 from splitbrain.scenarios.model import CheckSpec, ControlFinding, Scenario
 from splitbrain.scenarios.process.class_defaults import bundled_base, bundled_counterpart
 from splitbrain.scenarios.process.node_kinds import Kind, Kinds
@@ -30,8 +31,9 @@ from splitbrain.scenarios.verdict.simulator import Simulator
 from splitbrain.sim.validation import FieldError
 
 _CONTROL_SEEDS = 5
-# Beyond the limits, serving within the bound can be a matter of luck. A control that needs only a
-# quarter of it in every seed makes it unlikely that a correct subclass needs all of it.
+# Beyond the limits, or with unusual settings, serving within the bound can be a matter of luck. A
+# control that needs only a quarter of it in every seed makes it unlikely that a correct subclass
+# needs all of it.
 _MARGIN = 4
 _check_recovery = partial(check_with, (RecoveryProbe, RelapseProbe))
 
@@ -62,15 +64,19 @@ class BundledControl(Experiment):
 
     def _find_doubt(self, run: RunResult, simulator: Simulator) -> ControlFinding | None:
         has_served = False
+        is_beyond_limits = bool(tolerance.exceeded_limit(run))
         for again in run_controls(_control_scenario(run, self.bound_us), run.seed, simulator):
             if again.error is not None:
                 break
             if isinstance(tolerance.final_core(again), tolerance.Exemption):
-                continue  # a role selected other nodes, which left no core
+                continue  # other nodes were selected by a role or became voters, which left no core
             if dict(again.checks).get(recovers.NAME) != "ok":
                 why = "the bundled Raft does not serve reliably in this scenario either"
                 return ControlFinding("failed", f"{why} (seed {again.seed})")
-            has_served = True
+            # A change of the voters may take effect in one seed and fail in another. On a bad
+            # network, that some voters can serve does not show that others can.
+            if not is_beyond_limits or final_voter_sets(again) == final_voter_sets(run):
+                has_served = True
         if has_served:
             return None
         return ControlFinding("impossible", "the bundled Raft cannot run this scenario")
@@ -88,7 +94,7 @@ def run_controls(control: Scenario, first_seed: int, simulator: Simulator) -> It
 
 def _control_scenario(run: RunResult, bound_us: int) -> Scenario:
     """Return the scenario in which the bundled class must serve under a run's faults."""
-    if tolerance.exceeded_limit(run):
+    if tolerance.exceeded_limit(run) or any(unusual_settings(run)):
         bound_us //= _MARGIN
     demand = {"bound_us": bound_us, "tolerates": tolerance.tolerance_of(run)}
     return replace(

@@ -298,14 +298,16 @@ class RecoveryProbe(Experiment):
         """Continue a run under the light load, and update its result."""
         result.checks = [*self._checks]  # another probe may have changed those of the run
         self._error = self._await_service(simulation)
-        later = simulation.result()
+        later = replace(simulation.result(), scenario=result.scenario)
         result.end_us, result.unstored = later.end_us, later.unstored
-        healed_us = recovers.healed_at(replace(later, scenario=result.scenario))
+        core = tolerance.final_core(later)
         self._why_invalid = ""
         if isinstance(self._error, CannotRun):
             self._why_invalid = "a longer run cannot be simulated"
-        elif healed_us != self._recovery.fault_end_us:  # a SimPy process may have injected one
-            self._why_invalid = "a longer run has further faults"
+        elif self._recovery.core is not None and isinstance(core, tolerance.Exemption):
+            self._why_invalid = f"in a longer run {core.why}"  # the voters may have changed
+        elif recovers.healed_at(later) != self._recovery.fault_end_us:
+            self._why_invalid = "a longer run has further faults"  # injected by a SimPy process
         elif result.end_us > self.start_us:
             self._check_history_again(result)
 
@@ -346,7 +348,9 @@ class RecoveryProbe(Experiment):
 
         run.stop_faults_and_invariants()
         cluster.on_complete.append(note)
-        LightLoad(cluster, wanted, deadline_us, is_steady=self._is_for_relapse)
+        load = LightLoad(cluster, wanted, deadline_us, is_steady=self._is_for_relapse)
+        if run.scenario.release.widens_search:
+            load.repeat_expired_calls()
         try:
             while cluster.now < deadline_us and not (stops_early and is_settled()):
                 # Steps grow with the time spent, so a long probe tests `is_settled` only a few

@@ -22,6 +22,15 @@ class CommitsUnanimously(RaftServer):
         return super().may_commit(index) and (is_everywhere or self.is_fixed)
 
 
+class CountsLearners(RaftServer):
+    """Commits an entry only once a majority of all members has it, learners included."""
+
+    def may_commit(self, index):
+        members = self.configuration.members()
+        stored = [node for node in members if node == self.me or self.match_index[node] >= index]
+        return super().may_commit(index) and 2 * len(stored) > len(members)
+
+
 class RaisesOnBacklog(CommitsUnanimously):
     """Also raises once the stall has lasted long enough for retries to pile up in the log."""
 

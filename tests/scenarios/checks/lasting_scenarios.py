@@ -1,9 +1,12 @@
 """Generates scenarios of correct Rafts under faults that last, none of which may be violated.
 
-    python -m tests.scenarios.checks.lasting_scenarios FIRST COUNT
+    python -m tests.scenarios.checks.lasting_scenarios FIRST COUNT [unusual]
 
 runs COUNT of them, from the number FIRST on, which is also the first seed. It prints each violated
 scenario, and how many runs owed service under a lasting fault. It exits with 1 after a violation.
+
+With ``unusual``, each has a correct subclass, and settings under which only the control shows that
+service is owed. An inconclusive ``recovers`` then counts as a violation.
 """
 
 import json
@@ -17,6 +20,10 @@ import splitbrain as sb
 from splitbrain.scenarios.checks import recovers, tolerance
 
 SUBCLASS = "tests.scenarios.checks.changed_rafts:DrawsOnceMore"
+CORRECT_CHANGES = [
+    f"benchmarks.changes.correct_changes:{name}"
+    for name in ("BacksOffElections", "ResendsVoteRequests", "CommitsInGroups", "CoalescesRetries")
+]
 LATENCIES = ["1ms", "1ms", "1ms..10ms", "10ms..30ms", "40ms", "20ms..70ms", "110ms"]
 LOSSES = ["0%", "0%", "0%", "1%", "5%", "10%", "20%", "35%"]
 RARE_OPTIONS = {
@@ -35,7 +42,7 @@ RARE_OPTIONS = {
 
 def lasting_scenario(number):
     rng = Random(f"lasting faults {number}")
-    nodes = [f"n{index + 1}" for index in range(rng.choice([3, 3, 3, 4, 5, 5]))]
+    nodes = _names(rng.choice([3, 3, 3, 4, 5, 5]))
     parameters = {"pre_vote": rng.random() < 0.65, "check_quorum": rng.random() < 0.65}
     parameters |= {key: value for key, value in RARE_OPTIONS.items() if rng.random() < 0.08}
     if rng.random() < 0.2:
@@ -53,6 +60,52 @@ def lasting_scenario(number):
     if rng.random() < 0.25:
         scenario["traffic"] = _traffic(rng)
     return scenario
+
+
+def unusual_scenario(number):
+    scenario = lasting_scenario(number)
+    rng = Random(f"unusual settings {number}")
+    scenario["protocol"] = rng.choice([SUBCLASS, rng.choice(CORRECT_CHANGES)])
+    settings = [_short_sessions, _few_uncommitted, _pinned_clients, _some_voters, _changing_voters]
+    for add_setting in rng.sample(settings, rng.choice([1, 1, 2])):
+        add_setting(rng, scenario)
+    return scenario
+
+
+def _short_sessions(rng, scenario):
+    scenario["parameters"]["session_lifetime"] = rng.choice(["20ms", "200ms", "1s", "10s"])
+
+
+def _few_uncommitted(rng, scenario):
+    scenario["parameters"] |= {"max_uncommitted": rng.choice([1, 2, 5]), "check_quorum": False}
+
+
+def _pinned_clients(rng, scenario):
+    scenario["parameters"]["forward"] = True
+    scenario["traffic"] = _traffic(rng) | {"pinned": True}
+
+
+def _some_voters(rng, scenario):
+    nodes = _names(scenario["nodes"])
+    some = sorted(rng.sample(nodes, rng.randint(1, len(nodes) - 1)))
+    scenario["parameters"][rng.choice(["learners", "voters"])] = some
+
+
+def _changing_voters(rng, scenario):
+    nodes = _names(scenario["nodes"])
+    scenario["parameters"]["sticky_leader"] = rng.random() < 0.7
+    scenario["workload"] = []
+    for _ in range(rng.randint(1, 3)):
+        changed = rng.sample(nodes, rng.choice([1, 1, 2]))
+        arguments = {"changes": [{rng.choice(["add", "learner", "remove"]): n} for n in changed]}
+        if rng.random() < 0.2:
+            arguments |= {"joint": True, "auto_leave": False}
+        call = {"node": "leader", "invoke": "ChangeMembership", "with": arguments, "optional": True}
+        scenario["workload"].append({"at": f"{rng.randint(4, 29) * 100}ms", **call})
+
+
+def _names(count):
+    return [f"n{index + 1}" for index in range(count)]
 
 
 def _fault(rng, nodes):
@@ -99,19 +152,21 @@ def owed_service(run):
     return bool(recovery and recovery.core and tolerance.has_lasting_faults(run))
 
 
-def main(first, count):
+def main(first, count, is_unusual):
     warnings.simplefilter("ignore")  # some of the timing is bad on purpose
     counts = Counter()
     for number in range(first, first + count):
-        scenario = lasting_scenario(number)
+        scenario = unusual_scenario(number) if is_unusual else lasting_scenario(number)
         run = sb.run(scenario, seed=number, trace=False)
         counts[run.verdict.verdict] += 1
         counts["owed service"] += owed_service(run)
-        if run.verdict.verdict == "violated":
+        is_open = is_unusual and dict(run.checks).get("recovers") == "unknown"
+        if run.verdict.verdict == "violated" or is_open:
+            counts["failed"] += 1
             print(f"seed {number}: {run.verdict.why}\n  {json.dumps(scenario)}", flush=True)
     print(f"{dict(counts)}, in {time.process_time():.0f} s of CPU time")
-    return 1 if counts["violated"] else 0
+    return 1 if counts["failed"] else 0
 
 
 if __name__ == "__main__":
-    sys.exit(main(int(sys.argv[1]), int(sys.argv[2])))
+    sys.exit(main(int(sys.argv[1]), int(sys.argv[2]), sys.argv[3:] == ["unusual"]))

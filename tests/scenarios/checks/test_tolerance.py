@@ -6,7 +6,11 @@ import splitbrain as sb
 from splitbrain.report.run_timeline import has_final_outage
 from splitbrain.scenarios.advice import advice_for
 from splitbrain.scenarios.checks import recovers
-from tests.scenarios.checks.lasting_scenarios import lasting_scenario, owed_service
+from tests.scenarios.checks.lasting_scenarios import (
+    lasting_scenario,
+    owed_service,
+    unusual_scenario,
+)
 
 pytestmark = pytest.mark.moderate
 
@@ -88,17 +92,45 @@ def test_a_listed_tolerance_is_taken_literally():
         assert run("raft", DEAF_LEADER, checks=checks, **keys).verdict.verdict == expected
 
 
-REMOVAL = {"at": "600ms", "node": "leader", "invoke": "ChangeMembership"}
+def change(*changes, at="600ms", **more):
+    arguments = {"changes": list(changes), **more}
+    return {"at": at, "node": "leader", "invoke": "ChangeMembership", "with": arguments}
+
+
+PINNED = {"clients": 3, "think": "100ms", "pinned": True}
+FEW_UNCOMMITTED = {"max_uncommitted": 2, "check_quorum": False}
+N1_LEADS = {"at": "10ms", "fire": "n1", "type": "ElectionTimeout"}
+N2_CRASHES = {"at": "1s", "crash": "n2"}
 
 
 @pytest.mark.parametrize(
     ("keys", "reason"),
     [
-        ({"traffic": {"clients": 3, "think": "100ms", "pinned": True}}, "pinned"),
-        ({"parameters": {"max_uncommitted": 2, "check_quorum": False}}, "max_uncommitted"),
-        ({"parameters": {"session_lifetime": "1s"}}, "sessions"),
-        ({"parameters": {"learners": ["n3"]}}, "voters"),
-        ({"workload": [{**REMOVAL, "with": {"changes": [{"learner": "n3"}]}}]}, "voters"),
+        ({"traffic": PINNED}, "pinned"),
+        (
+            {
+                "traffic": PINNED | {"clients": 1},
+                "parameters": {"forward": True},
+                "faults": [{"at": "1s", "crash": "n1"}],
+            },
+            "no pinned client",
+        ),
+        (
+            {
+                "parameters": FEW_UNCOMMITTED,
+                "faults": [{"at": "1s", "partition": {"isolate": "leader"}}],
+            },
+            "deposed leader",
+        ),
+        ({"parameters": {"learners": ["n3"]}, "faults": [N2_CRASHES]}, "majority of the voters"),
+        (
+            {  # the new voters n1 and n3 are up, but the old ones are n1 and n2
+                "parameters": {"voters": ["n1", "n2"]},
+                "workload": [change({"add": "n3"}, {"remove": "n2"}, auto_leave=False)],
+                "faults": [N1_LEADS, N2_CRASHES],
+            },
+            "majority of the voters",
+        ),
         ({"faults": [{"at": "1s", "crash": ["n1", "n2"]}]}, "no majority"),
         ({"faults": [{"at": "1s", "partition": [["n1", "c1", "c2", "c3"]]}]}, "no client"),
     ],
@@ -160,6 +192,59 @@ def test_a_subclass_is_not_blamed_if_the_bundled_class_cannot_serve_either():
     result = run(f"{MODULE}:DrawsOnceMore", {"at": "1s", "crash": "leader"}, delay)
     assert result.passed and result.end_us == 2_000_000
     assert "the bundled Raft does not serve" in result.notes[0]
+
+
+@pytest.mark.parametrize(
+    ("keys", "reason"),
+    [
+        ({"parameters": {"session_lifetime": "200ms"}}, "sessions"),
+        ({"parameters": FEW_UNCOMMITTED}, "max_uncommitted"),
+        ({"parameters": {"forward": True}, "traffic": PINNED}, "pinned"),
+        ({"parameters": {"learners": ["n4"]}, "nodes": 4}, "voters may not"),
+        ({"parameters": {"voters": SERVERS}}, "voters may not"),
+        ({"workload": [change({"remove": "n4"})], "nodes": 4}, "changes the voters"),
+    ],
+    ids=["sessions", "max_uncommitted", "pinned", "learners", "voters", "removal"],
+)
+@pytest.mark.slow
+def test_with_unusual_settings_service_is_owed_only_if_there_is_a_control(keys, reason):
+    keys = {"faults": [N1_LEADS, N2_CRASHES], **keys}
+    longer = ["auto", {"recovers": {"bound": "10s"}}]  # the control gets a quarter of it
+    assert "The bundled Raft serves" in run(UNANIMOUS, checks=longer, **keys).verdict.why
+    assert verdict_of_recovers(run(f"{MODULE}:DrawsOnceMore", **keys)) == "ok"
+    earlier = run(UNANIMOUS, release="1.0", **keys)
+    assert earlier.passed and reason in earlier.notes[0]
+    assert reason in run("raft", **keys).caveats[0].text
+
+
+def test_a_majority_of_the_voters_must_serve_although_most_servers_are_down():
+    learners = ["n2", "n3"]
+    keys = {"parameters": {"learners": learners}, "checks": BRIEF}
+    result = run(f"{MODULE}:CountsLearners", {"at": "1s", "crash": learners}, **keys)
+    assert verdict_of_recovers(result) == "violated"
+
+
+def test_a_change_that_leaves_no_majority_only_in_the_extension_ends_the_demand():
+    # When the run ends at 2 s, the dead leader's last entry is still on its way to n2 and n3.
+    keys = {"workload": [change({"learner": "n3"}, at="1990ms")], "link": "20ms"}
+    result = run(f"{MODULE}:DrawsOnceMore", N1_LEADS, {"at": "1991ms", "crash": "n1"}, **keys)
+    assert verdict_of_recovers(result) is None
+    assert any("in a longer run no majority of the voters" in one.text for one in result.caveats)
+
+
+def test_sessions_that_expire_between_any_two_calls_starve_no_type_in_the_extension():
+    # Every other write fails. With this seed, those would be all the calls of the rare type.
+    scenario = {
+        "protocol": f"{MODULE}:DrawsOnceMore",
+        "nodes": 3,
+        "parameters": {"session_lifetime": "1ms"},
+        "traffic": {"clients": 1, "think": "20ms", "mix": {"put": "97%", "append": "3%"}},
+        "faults": [{"at": "1900ms", "crash": "n2"}],
+        "checks": [{"recovers": {"tolerates": "auto", "bound": "2s"}}],
+        "duration": "2s",
+    }
+    result = sb.run(scenario, seed=2, trace=False)
+    assert result.conclusion.outcomes["recovery"].is_extended and result.passed
 
 
 def test_the_control_ignores_the_parameters_of_the_subclass():
@@ -244,5 +329,23 @@ def test_no_correct_raft_is_violated_under_generated_faults_that_last(numbers):
         result = sb.run(lasting_scenario(number), seed=number, trace=False)
         assert result.verdict.verdict != "violated", (number, result.verdict.why)
         assert result.notes or not (result.passed and has_final_outage(result)), number
+        owed += owed_service(result)
+    assert owed >= len(numbers) // 4
+
+
+@IGNORE_TIMING
+@pytest.mark.parametrize(
+    "numbers",
+    [
+        pytest.param(range(1, 9), marks=pytest.mark.slow, id="sample"),
+        pytest.param(range(9, 309), marks=pytest.mark.long, id="more"),
+    ],
+)
+def test_no_correct_subclass_is_blamed_under_generated_unusual_settings(numbers):
+    owed = 0
+    for number in numbers:
+        result = sb.run(unusual_scenario(number), seed=number, trace=False)
+        assert result.verdict.verdict != "violated", (number, result.verdict.why)
+        assert verdict_of_recovers(result) != "unknown", (number, result.verdict.why)
         owed += owed_service(result)
     assert owed >= len(numbers) // 4
