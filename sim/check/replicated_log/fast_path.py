@@ -101,6 +101,8 @@ def passes_fast_path(
                 if known.machines.find_conflict(applied, sample):
                     return False
         known.compared[node] = commit
+        if is_leader and commit > known.counted_index:
+            known.counted_index, known.counted_configuration = commit, configuration
         if commit > known.highest:
             known.highest = commit
             known.committed_in[term] = commit

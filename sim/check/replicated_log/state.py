@@ -112,6 +112,9 @@ class ClusterRecord:
         highest: The highest committed index.
         committed_in: The highest index first committed in each term.
         committed_by: The trace event that raised ``highest`` to each index.
+        counted_index: The highest commit index of a leader that was found to be on a majority.
+        counted_configuration: That leader's configuration.
+        removed: The (node, index) of each committed entry that a node has removed by itself.
         places: Index → term → the entry and the term of its predecessor.
         machines: The state machine and sessions after each sampled index.
         latest: Each node's state after its last step.
@@ -140,6 +143,9 @@ class ClusterRecord:
         self.highest = 0
         self.committed_in: dict[int, int] = {}
         self.committed_by: dict[int, int] = {}
+        self.counted_index = 0
+        self.counted_configuration: Any = None
+        self.removed: set[tuple[str, int]] = set()
         self.places: dict[int, dict[int, tuple[Any, int]]] = {}
         self.machines = MachineRecord()
         self.latest: dict[str, Values] = {}

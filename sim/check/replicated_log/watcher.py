@@ -25,6 +25,7 @@ from splitbrain.sim.check.replicated_log.cluster_rules import (
     compare_applied_state,
 )
 from splitbrain.sim.check.replicated_log.inference import MembershipEvidence, read_other_attributes
+from splitbrain.sim.check.replicated_log.lost_entries import check_lost_entries
 from splitbrain.sim.check.replicated_log.machines import EQUAL_STATES, MachineRecord
 from splitbrain.sim.check.replicated_log.member_rules import MEMBER_RULES
 from splitbrain.sim.check.replicated_log.monitors import AdaptedMonitor, ClassRules, NodeMonitor
@@ -58,6 +59,7 @@ if TYPE_CHECKING:
 
 RULES: tuple[Rule, ...] = (*NODE_RULES, *CLUSTER_RULES, *MEMBER_RULES, *ACKNOWLEDGEMENT_RULES)
 """All Raft invariants, in the order in which they are checked."""
+_MAJORITY_RULE = next(rule for rule in RULES if rule.name == COMMITTED_ON_MAJORITY)
 
 COMMITTED = Obligation(
     "commit",
@@ -273,6 +275,9 @@ class ReplicatedLogInvariants:
             if self._record_failure(rule, what, step):
                 return
             step.clear_findings()
+        # This comes last, because a rule that fails in the same step names the cause of the loss.
+        if what := check_lost_entries(step):
+            self._record_failure(_MAJORITY_RULE, what, step)
 
     def _record_failure(self, rule: Rule, what: str, step: Step) -> bool:
         """Record that a rule failed, and return whether that ends the check."""
