@@ -72,7 +72,7 @@ def with_catch_up_of_classes(run: RunResult, safety: Result, bound_us: int) -> R
     if endless:
         bound_us = 0
         stable_us = max(fault.over_us or fault.began_us for fault in faults)
-    excused = set(record.outsiders)
+    excused: set[str] = set()
     for fault in endless:
         if fault.fault.affects != "network":
             excused.update(fault.usage.targets)
@@ -91,6 +91,7 @@ def with_catch_up_of_classes(run: RunResult, safety: Result, bound_us: int) -> R
         read_until_us=dict.fromkeys(record.servers, run.end_us),
         stops=collect_stops(run.cluster.lifecycle),
         are_connected=is_follower,
+        joined_us=record.joined_us,
     )
     # Comparing logs is costly, and can only shorten a stall. So most runs need only the commits.
     readings = list(record.readings(with_logs=False, from_us=stable_us if bound_us else 0))

@@ -7,14 +7,15 @@ This runs after every step of a campaign. So a change is only noted as a plain t
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from operator import itemgetter
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain.protocols.api import Log
-from splitbrain.protocols.contract import field_of, has_role
+from splitbrain.protocols.contract import declaration_of, field_of, has_role
 from splitbrain.protocols.standing import role_of
 from splitbrain.scenarios.process.profiles import profile_of
+from splitbrain.sim.check.catch_up import Following
 from splitbrain.sim.check.elections import term_or_ballot_of
 from splitbrain.sim.check.step_watchers import add_after_step_callback
 from splitbrain.sim.check.watched_logs import Reading
@@ -35,19 +36,30 @@ class _Standing(NamedTuple):
     term: int
 
 
+def _membership_field(process: object) -> str:
+    """Return the field that says which servers are members, or "" if all of them are."""
+    # The bundled Raft's `others` says only whom a leader sends to, and a bug may omit a member.
+    # Its configuration can be trusted, because `replicated-log` compares it with the log.
+    if profile_of(type(process)) is not None:
+        return "configuration"
+    # Another Raft may change its membership in any way, so its list of peers is all that we have.
+    return "" if declaration_of(type(process)).membership == "fixed" else "others"
+
+
 class CommitReadings:
     """Each change of a server's commit index or role, and perhaps of its log.
 
     Attributes:
         servers: The nodes that are read.
         advanced_us: When each server last booted, or changed its commit index.
-        outsiders: The servers that some leader did not replicate to, since they were no members.
+        joined_us: For each server that was no member at some time of a leader's term, when it
+            became one, or None if it ended that term as none.
     """
 
     def __init__(self, cluster: Cluster) -> None:
         self.servers: list[str] = []
         self.advanced_us: dict[str, int] = {}
-        self.outsiders: set[str] = set()
+        self.joined_us: dict[Following, int | None] = {}
         self._cluster = cluster
         # The time, the trace event, the standing, the commit index and the log, if it is read.
         self._changes: list[tuple[int, int, _Standing, int, Log[Any] | None]] = []
@@ -62,17 +74,18 @@ class CommitReadings:
             if has_role(process, "role") and type(field_of(process, "commit_index")) is int:
                 self.servers.append(node.id)
                 # Only the bundled Raft's log is read, because another one may have any form.
-                add_after_step_callback(node, self._reader(has_bound and is_bundled_raft))
+                reader = self._reader(has_bound and is_bundled_raft, _membership_field(process))
+                add_after_step_callback(node, reader)
 
-    def _reader(self, reads_log: bool) -> Callable[[Node], None]:
+    def _reader(self, reads_log: bool, membership_field: str) -> Callable[[Node], None]:
         """Return the function that reads one server after each of its steps."""
         process: Any = None
         standing: _Standing
-        role = log = None
+        role = log = membership = None
         commit_index = 0
 
         def after_step(node: Node) -> None:
-            nonlocal process, standing, role, commit_index, log
+            nonlocal process, standing, role, commit_index, log, membership
             now: Any = node.process
             has_new_role = now is not process or now.role is not role
             has_advanced = now is not process or now.commit_index != commit_index
@@ -87,16 +100,26 @@ class CommitReadings:
                 standing = _Standing(node.id, now, role_of(now) == "leader", term_or_ballot_of(now))
             if has_advanced:
                 self.advanced_us[node.id] = at_us
-            if standing.leads:
-                self._note_outsiders(node)
+            if standing.leads and membership_field:
+                previous, membership = membership, getattr(now, membership_field, None)
+                if has_new_role or membership is not previous:
+                    self._note_members(standing, membership)
             self._changes.append((at_us, node.step_cause, standing, commit_index, log))
 
         return after_step
 
-    def _note_outsiders(self, leader: Node) -> None:
-        followers = getattr(leader.process, "others", None)
-        if isinstance(followers, tuple) and len(followers) < len(self.servers) - 1:
-            self.outsiders |= set(self.servers) - {leader.id, *followers}
+    def _note_members(self, leader: _Standing, membership: object) -> None:
+        members: Collection[object] = self.servers
+        if isinstance(membership, tuple):
+            members = membership
+        elif hasattr(membership, "members"):
+            members = membership.members()
+        for node in self.servers:
+            following = Following(leader.node, leader.term, node)
+            if node not in members:
+                self.joined_us[following] = None
+            elif self.joined_us.get(following, 0) is None:
+                self.joined_us[following] = self._cluster.now
 
     def readings(self, *, with_logs: bool, from_us: int = 0) -> Iterator[Reading]:
         """Yield the readings in order, beginning with each server's last one before a time."""

@@ -73,6 +73,14 @@ class CatchUp(NamedTuple):
     followed_us: list[int]
 
 
+class Following(NamedTuple):
+    """A follower under the leader of one term."""
+
+    leader: str
+    term: int
+    follower: str
+
+
 class _Step(NamedTuple):
     """A reading, and the lowest index at which it has an entry that the node has never held."""
 
@@ -108,6 +116,7 @@ def measure_catch_up(
     read_until_us: Mapping[str, int],
     stops: Sequence[NodeStop],
     are_connected: Callable[[str, str], bool],
+    joined_us: Mapping[Following, int | None] | None = None,
 ) -> CatchUp:
     """Compare each follower with each leader of its time.
 
@@ -117,6 +126,7 @@ def measure_catch_up(
         read_until_us: For each node, the time until which its readings are complete.
         stops: The periods in which nodes were down.
         are_connected: Whether two nodes can exchange messages once the faults are over.
+        joined_us: When a follower became a member, if not before the term, or None if it is none.
     """
     tenures = [
         tenure
@@ -132,7 +142,11 @@ def measure_catch_up(
         if first_commit_us is None:
             continue
         for follower in followers:
-            from_us = max(stable_us, first_commit_us, follower.first.at_us)
+            following = Following(leader.first.node, leader.first.term, follower.first.node)
+            member_us = joined_us.get(following, 0) if joined_us else 0
+            if member_us is None:
+                continue
+            from_us = max(stable_us, first_commit_us, follower.first.at_us, member_us)
             until_us = min(leader.until_us, follower.until_us)
             if from_us < until_us and are_connected(leader.first.node, follower.first.node):
                 found.followed_us.append(until_us - from_us)

@@ -35,6 +35,14 @@ class CommitsWithWholeBacklog(RaftServer):
         super().receive_append_entries(ctx, src, replace(m, leader_commit=0) if has_backlog else m)
 
 
+class NeglectsN3(RaftServer):
+    """Keeps n3 in the configuration, but not among the servers that it sends to."""
+
+    def set_configuration_and_peers(self, configuration):
+        super().set_configuration_and_peers(configuration)
+        self.others = tuple(node for node in self.others if node != "n3")
+
+
 def run(protocol="raft", **sections):
     raw = {"protocol": protocol, "nodes": 3, "faults": [OUTAGE], "checks": "auto", **sections}
     return sb.run(raw, trace=False)
@@ -102,6 +110,31 @@ def test_server_that_is_no_member_need_not_catch_up():
     sections = {"traffic": {"clients": 1, "think": "300ms"}, "checks": checks, "faults": []}
     result = run(nodes=4, parameters={"voters": ["n1", "n2", "n3"]}, duration="3s", **sections)
     assert result.passed and not stuck_notes(result)
+
+
+@pytest.mark.parametrize(
+    ("protocol", "voters", "change", "verdict"),
+    [
+        (NeglectsN3, ["n1", "n2", "n3"], None, "violated"),
+        (NeglectsN3, ["n1", "n2"], {"learner": "n3"}, "violated"),
+        ("raft", ["n1", "n2"], {"learner": "n3"}, "ok"),
+        ("raft", ["n1", "n2", "n3"], {"remove": "n3"}, "ok"),
+    ],
+)
+def test_server_must_catch_up_while_the_configuration_has_it(protocol, voters, change, verdict):
+    """A server that is added after more than a bound has not stalled until then."""
+    request = {"at": "1s", "node": "n1", "invoke": "ChangeMembership"}
+    result = run(
+        protocol,
+        parameters={"voters": voters},
+        workload=[request | {"with": {"changes": [change]}}] if change else [],
+        traffic={"clients": 1, "think": "300ms"},
+        faults=[{"at": "10ms", "fire": "n1"}],
+        checks=[{"replicated-log": {"bound": "500ms"}}],
+        duration="2500ms",
+    )
+    assert result.verdict == verdict
+    assert verdict == "ok" or result.verdict.rule == "followers-catch-up"
 
 
 @pytest.mark.parametrize(
