@@ -10,6 +10,7 @@ the follower has reached the term of the commit, because until then it must obey
 
 Entries that disappear from the front of a log are taken to be in a snapshot. But a log that becomes
 empty and then starts again at the first index cannot have had one, so that is a violation.
+Committed entries that vanish in a restart only get a note, since a snapshot may hold them unseen.
 """
 
 from __future__ import annotations
@@ -61,6 +62,8 @@ RETENTION = Obligation(
     anomaly=True,
 )
 OBLIGATIONS = (MATCHING, SAFETY, COMPLETENESS, RETENTION)
+LOSS_IN_RESTART = "loss_in_restart"
+"""The fact with which the check holds although a node restarted without committed entries."""
 _UNREAD_SNAPSHOTS = "not tested: snapshots, and entries that are compacted before they are read"
 _COLUMNS = 5  # log indexes in the table that explains a conflict
 _AGREEING_COLUMNS = 1  # those of them that precede the conflict
@@ -198,8 +201,10 @@ class _Checker:
         self._last_compacted = 0  # the highest index that any node has compacted
         self._leaders: dict[tuple[str, int], Reading] = {}  # the latest, by node and term
         self._emptied: dict[str, _Loss] = {}  # by node, until its log shows where it begins
+        self._before_restart: dict[str, Reading] = {}  # by node, until it has loaded its state
         self._unclear_loss = ""  # describes the first removal that may or may not be a bug
         self.has_snapshots = False
+        self.loss_in_restart = ""
         # What the rules were tested on:
         self.shared: set[str] = set()  # the commands that reached two logs
         self.committed: set[str] = set()  # the commands that were committed
@@ -260,6 +265,7 @@ class _Checker:
         """Check the entries from ``changed`` on that a node has lost since its previous reading."""
         if now.node in self._emptied and (now.shows_start or now.is_after_boot):
             self._resolve_emptied_log(self._emptied.pop(now.node), before, now)
+        self._follow_restart(before, now)
         if now.is_after_boot:
             return
         # If the log's start is only a guess, none of the entries counts as compacted yet.
@@ -267,6 +273,31 @@ class _Checker:
         for index in range(first, before.log.last_index + 1):
             if entry_at(now.log, index) != before.log[index]:
                 self._check_retention(_Loss(before, now, index), is_emptied=not now.log)
+
+    def _follow_restart(self, before: Reading, now: Reading) -> None:
+        if now.is_after_boot:
+            self._before_restart.setdefault(now.node, before)
+        # Until a node is back at its former term, it may still be loading its files.
+        last = self._before_restart.get(now.node)
+        if last is not None and now.term >= last.term:
+            self._note_restart(self._before_restart.pop(now.node), now)
+
+    def _note_restart(self, before: Reading, now: Reading) -> None:
+        """Describe the first restart after which a log ends before its committed entries did."""
+        index = min(before.log.last_index, self._last_committed)
+        while index > now.log.last_index and not self.loss_in_restart:
+            committer, entry = self._committers.get(index), entry_at(before.log, index)
+            if entry is None:
+                return
+            if committer is not None and committer.log[index] == entry:
+                extent = f"ended at entry {now.log.last_index}" if now.log else "was empty"
+                self.loss_in_restart = (
+                    f"{now.node} had the committed entry {index} before it restarted, but at "
+                    f"{_time_of(now)} its log {extent}. Unless a snapshot holds the missing "
+                    "entries, or a disk fault lost them, the program does not save its log, and "
+                    "restarts of a majority would lose committed entries"
+                )
+            index -= 1
 
     def _check_retention(self, loss: _Loss, *, is_emptied: bool) -> None:
         """Require a good reason for the removal of an entry, if it was committed."""
@@ -450,6 +481,9 @@ def check_logs(
     evidence.count(SAFETY, len(checker.committed))
     evidence.count(COMPLETENESS, len(checker.successors))
     evidence.count(RETENTION, len(checker.committed))
+    if checker.loss_in_restart:
+        facts[LOSS_IN_RESTART] = checker.loss_in_restart
+        return evidence.verdict("the logs match, and every leader had the committed entries", facts)
     return evidence.verdict("the logs match, and no committed entry was lost", facts)
 
 

@@ -7,6 +7,7 @@ from random import Random
 import pytest
 
 from splitbrain.protocols.api import Log
+from splitbrain.scenarios.runs.unchecked_logs import restart_notes
 from splitbrain.sim.check.watched_logs import Reading, check_logs
 from splitbrain.sim.programs.command.watch import LogEntry
 
@@ -159,3 +160,25 @@ def test_pass_needs_a_shared_and_a_committed_command():
         "leader-completeness"
     ]
     assert check_logs(committed, has_commit=True, doubt="n3 was not read") == "unknown"
+
+
+@pytest.mark.parametrize(
+    ("after_restart", "is_noted"),
+    [
+        ([reading(4, "n2", [])], True),
+        ([reading(4, "n2", [A])], True),
+        ([reading(4, "n2", [A, B])], False),  # the third entry was not committed
+        ([reading(4, "n2", [], first=3)], False),  # a snapshot
+        ([reading(4, "n2", [], term=0), reading(5, "n2", [A, B])], False),  # it loads its files
+        ([reading(4, "n2", [], term=0), reading(5, "n2", [])], True),
+    ],
+)
+def test_committed_entries_that_vanish_in_a_restart_get_a_note(after_restart, is_noted):
+    boot, *later = after_restart
+    uncommitted = LogEntry(1, "cmd4x")
+    before = [reading(1, "n1", [A, B], commit=2, leads=True), reading(2, "n2", [A, B, uncommitted])]
+    result = check_logs([*before, boot._replace(is_after_boot=True), *later], has_commit=True)
+    assert result == "ok"
+    notes = list(restart_notes([result]))
+    assert len(notes) == is_noted
+    assert all("n2 had the committed entry 2" in note for note in notes)
