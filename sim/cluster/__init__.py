@@ -26,6 +26,7 @@ from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from typing import Any, TypeVar, cast
 
+from splitbrain._runtime.broken_subclasses import diagnose
 from splitbrain._runtime.error_attribution import RunError, RunHung, error_location
 from splitbrain._runtime.example_tally import record_simulation
 from splitbrain._runtime.limits import events_at_once
@@ -222,16 +223,30 @@ class Cluster:
     def wrap_timeout_and_exit_errors(self) -> Iterator[None]:
         """Within this context, convert a timeout or SystemExit to RunError.
 
-        This covers user code that runs outside a protocol handler, such as a custom check.
+        This covers user code that runs outside a protocol handler, such as a custom check. It
+        includes `wrap_subclass_errors`.
         """
         try:
-            yield
+            with self.wrap_subclass_errors():
+                yield
         except (Overrun, SystemExit) as error:
             kind = RunHung if isinstance(error, Overrun) else RunError
             what = f"{type(error).__name__}: {error}".removesuffix(": ")
             run_error = kind(f"{what} (t = {self.now} µs, after a step)")
             run_error.place = error_location(error)
             raise run_error from error
+
+    @contextmanager
+    def wrap_subclass_errors(self) -> Iterator[None]:
+        """Within this context, convert an error that a subclass's mistyped field explains."""
+        try:
+            yield
+        except Exception as error:
+            field = diagnose(error, {name: node.process for name, node in self.nodes.items()})
+            if field is None:
+                raise
+            node = self.nodes[field.node]
+            raise node.build_run_error(RunError, field.message, None, field.place) from error
 
     @property
     def delivered_count(self) -> int:

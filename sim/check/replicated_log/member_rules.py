@@ -26,6 +26,8 @@ _CONFIGURATIONS = ("configuration", "configurations")
 )
 def _check_latest_configuration(s: Step) -> str | None:
     now = s.now
+    if not now.configurations:
+        return "has no configuration; the inherited `on_start` loads it"
     index, latest = now.configurations[-1]
     if latest is not now.configuration and latest != now.configuration:
         return f"uses {now.configuration}, but the latest configuration in its log is {latest}"

@@ -10,7 +10,7 @@ import inspect
 import sys
 import sysconfig
 import traceback
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from functools import lru_cache
 from pathlib import Path
 from types import CodeType, FrameType, FunctionType, TracebackType
@@ -191,7 +191,7 @@ def error_location(error: BaseException, process: Any = None, event: Event | Non
     handler = None if process is None or event is None else handler_of(process, event)
     if isinstance(cause, ProtocolError) and cause.field is not None:
         owner, name = cause.field
-        found = _assignment(owner, name.rpartition(".")[2], first=handler)
+        found = find_assignment(owner.__mro__, name.rpartition(".")[2], first=handler)
         if found:
             return found
     for frame, line in reversed(list(traceback.walk_tb(cause.__traceback__))):
@@ -240,12 +240,14 @@ def definition(what: Any) -> str:
         return ""
 
 
-def _assignment(cls: type, field: str, *, first: Callable[..., Any] | None) -> str:
-    """Find the source location at which the class ``cls`` assigns ``field``.
+def find_assignment(
+    classes: Iterable[type], field: str, *, first: Callable[..., Any] | None = None
+) -> str:
+    """Find the source location at which a method of ``classes`` assigns ``field``.
 
     The method given as ``first`` is searched before the other methods.
     """
-    members = [member for base in cls.__mro__ for member in vars(base).values()]
+    members = [member for base in classes for member in vars(base).values()]
     for code in (getattr(member, "__code__", None) for member in (first, *members)):
         if code is not None and is_user_code(code.co_filename):
             for line in lines_storing(code, field):

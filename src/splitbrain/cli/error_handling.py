@@ -266,6 +266,7 @@ def _last_program_line(error: BaseException) -> object:
 
 
 def _report_run_error(error: RunStopped, *, show: bool) -> int:
+    from splitbrain._runtime.broken_subclasses import has_suspect
     from splitbrain._runtime.error_attribution import error_location, innermost, unhandled_advice
     from splitbrain.protocols.api import ProtocolError
     from splitbrain.sim.programs.lifecycle import CommandExit
@@ -290,7 +291,7 @@ def _report_run_error(error: RunStopped, *, show: bool) -> int:
         echo(f"  Check the call at {line}. If it is right, this is a bug in splitbrain.", err=True)
     elif advice:
         echo("  The program did not handle this exception.", err=True)
-    elif not has_exited:
+    elif not (has_exited or has_suspect(cause)):
         echo(_REPORT, err=True)
     if advice:
         echo(f"  {advice}", err=True)

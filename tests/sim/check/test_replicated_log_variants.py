@@ -93,12 +93,12 @@ def test_a_violated_guarantee_gets_no_note():
 
 
 class LosesItsConfigurations(Flexible):
-    """Later has a state on which a rule raises IndexError."""
+    """Later has a state on which a rule raises TypeError."""
 
     def on_heartbeat_timeout(self, ctx, t):
         super().on_heartbeat_timeout(ctx, t)
         if ctx.now() > 300 * sb.MS:
-            self.configurations = ()
+            self.configurations = (None,)
 
 
 def test_a_rule_that_raises_after_the_first_violation_keeps_the_verdict_and_promises_nothing():
