@@ -293,6 +293,7 @@ class Release(NamedTuple):
         It then also follows a subclass's defaults, and gives a detector's subclass longer bounds.
         There and under ``checks: auto``, a subclass must not always refuse a type of operation.
         A subclass of Raft owes service with unusual settings too, such as learners.
+        Two-phase commit gets two writes on a shard, is read back, and must stop resending.
         """
         return self >= (1, 1)
 

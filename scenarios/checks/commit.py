@@ -7,7 +7,7 @@ crashed since a transaction began, it must decide it even if no participant is w
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from functools import partial
 from statistics import mean
 from typing import TYPE_CHECKING, Any
@@ -16,10 +16,12 @@ from splitbrain._runtime.text import join_nodes
 from splitbrain.protocols.commit.transactions import Transact, Work
 from splitbrain.protocols.contract import MAY_BLOCK, MayBlock, declaration_of, field_of, kind_of
 from splitbrain.protocols.values import Map
+from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.checker_inputs import crashed_nodes, is_bundled, stable_from
 from splitbrain.scenarios.checks.recorded_order import commit_order
 from splitbrain.scenarios.checks.run_facts import facts_of
 from splitbrain.scenarios.checks.search_budget import search_budget
+from splitbrain.scenarios.checks.tolerance import demands_commits
 from splitbrain.scenarios.checks.transaction_names import TransactionNames
 from splitbrain.scenarios.runs.one_shot import is_one_shot_client
 from splitbrain.sim.check.commit import (
@@ -44,7 +46,9 @@ from splitbrain.sim.history.from_simulation import history_from_records
 from splitbrain.sim.validation import unknown_name_error
 
 if TYPE_CHECKING:
+    from splitbrain.scenarios.model import Scenario
     from splitbrain.scenarios.runs.result import RunResult
+    from splitbrain.sim.cluster import OperationRecord
 
 
 def parse_may_block(value: object) -> str:
@@ -275,9 +279,29 @@ SUCCESSES = Obligation(
 )
 
 
-def check_atomic_transactions(run: RunResult, parameters: Mapping[str, Any]) -> Result:
-    """Check strict serializability, as linearizability of transactions on a single store."""
+def check_atomic_transactions(
+    run: RunResult, parameters: Mapping[str, Any]
+) -> Result | dict[str, Result]:
+    """Check strict serializability, as linearizability of transactions on a single store.
+
+    If only the late transactions will read, there is no result before them, except a violation.
+    """
     records = [record for record in run.history if isinstance(record.call, Transact)]
+    result = _check_transactions(run, records, parameters)
+    has_reads = any(getattr(record.call, "read", ()) for record in records)
+    is_postponed = bool(records) and not has_reads and is_read_back(run.scenario)
+    return {} if is_postponed and result.verdict != "violated" else result
+
+
+def is_read_back(scenario: Scenario) -> bool:
+    """Return whether transactions after the run's end will read what it has committed."""
+    is_on = recovers.listed_bound_us(scenario) != recovers.OFF
+    return scenario.release.widens_search and demands_commits(scenario) and is_on
+
+
+def _check_transactions(
+    run: RunResult, records: Sequence[OperationRecord], parameters: Mapping[str, Any]
+) -> Result:
     if not any(record.outcome is not None and record.outcome.kind == "ok" for record in records):
         return Evidence(SUCCESSES).verdict()
     history = history_from_records(records, model=TRANSACTIONS.name)

@@ -93,7 +93,7 @@ def _withdraw_if_isolated(run: RunResult, result: Result) -> Result:
     return result
 
 
-def _evaluate(spec: CheckSpec, run: RunResult) -> list[tuple[str, Result]]:
+def evaluate_check(spec: CheckSpec, run: RunResult) -> list[tuple[str, Result]]:
     """Evaluate one check. It has several results if it is about several detectors or rumors."""
     evaluate = partial(CHECKS[spec.id].evaluate, run, parameters_with_defaults(spec))
     with run.cluster.wrap_timeout_and_exit_errors():
@@ -120,7 +120,7 @@ def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
             results.append((display_name(spec.id, spec.parameters), undecided))
             bounds_us.append(0)
             continue
-        named = evaluate_by_either_deadline(run, partial(_evaluate, spec))
+        named = evaluate_by_either_deadline(run, partial(evaluate_check, spec))
         named = [(name, withdraw_if_bound_is_untested(run, spec, result)) for name, result in named]
         named = [(name, _withdraw_if_ambiguous(run, check, result)) for name, result in named]
         results += [(name, _withdraw_if_unread(check, result, unread)) for name, result in named]

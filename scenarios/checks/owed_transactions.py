@@ -1,9 +1,9 @@
 """Decides which transactions two-phase commit must still be able to commit after a run.
 
 A transaction needs its coordinator and its participants, and no other node. So under
-``recovers: {tolerates: auto}``, every key that the run has used must be writable again if its shard
-is up. Two outcomes stay correct: an abort for a participant that is down or cut off, and a key that
-stays locked because its shard is in doubt and cannot reach the coordinator.
+``recovers: {tolerates: auto}``, every key that the run has used must be writable and readable again
+if its shard is up. Two outcomes stay correct: an abort for a participant that is down or cut off,
+and a key that stays locked because its shard is in doubt and cannot reach the coordinator.
 """
 
 from __future__ import annotations
@@ -53,17 +53,32 @@ def exclusions(run: RunResult, latest_us: int) -> Iterator[str]:
             yield f"{name} is not over when the run ends"
 
 
+def is_read_only(record: OperationRecord) -> bool:
+    """Return whether a call of `Transact` changes no key."""
+    call: Any = record.call
+    return not (call.write or call.add)
+
+
 class Demand(NamedTuple):
     """Keys on which a transaction of one coordinator must commit, unless they are blocked."""
 
     coordinator: NodeId
     keys: tuple[str, ...]
+    is_read_only: bool = False
 
 
 class OwedTransactions:
-    """The keys that a run's transactions have used, less those that its lasting faults excuse."""
+    """The keys that a run's transactions have used, less those that its lasting faults excuse.
 
-    def __init__(self, run: RunResult) -> None:
+    Args:
+        run: The run so far.
+        merges: Whether one demand stands for many. That costs far fewer events, but a subclass may
+            rightly refuse a transaction that is unlike any of the run's.
+    """
+
+    def __init__(self, run: RunResult, *, merges: bool = False) -> None:
+        self._reads_back = run.scenario.release.widens_search
+        self._increment = 1 if merges else 0  # only a change shows whether a write was applied
         self._cluster: Cluster = run.cluster
         self._damage = Damage.at(run, run.end_us, lasting_records(run))
         self._last_written: dict[str, Any] = {}
@@ -74,7 +89,20 @@ class OwedTransactions:
             if isinstance(record.call, Transact):
                 self._last_written.update(record.call.write.items())
                 demands += self._demands_of(record.node, record.call)
-        self.demands = list(dict.fromkeys(demands))
+        demands = list(dict.fromkeys(demands))
+        if self._reads_back:
+            demands += [demand._replace(is_read_only=True) for demand in demands]
+        self.demands = self._merge(demands) if merges else demands
+
+    def _merge(self, demands: Iterable[Demand]) -> list[Demand]:
+        """Return for each coordinator one write per set of shards, and one read of all its keys."""
+        merged: dict[object, Demand] = {}
+        for demand in demands:
+            shards = frozenset(self._shard_of(key, demand.coordinator) for key in demand.keys)
+            group = demand.coordinator, None if demand.is_read_only else shards
+            keys = {*demand.keys, *merged.get(group, demand).keys}
+            merged[group] = demand._replace(keys=tuple(sorted(keys)))
+        return list(merged.values())
 
     def _demands_of(self, node: NodeId, call: Transact) -> list[Demand]:
         keys_by_coordinator: dict[NodeId, list[str]] = {}
@@ -118,16 +146,21 @@ class OwedTransactions:
     def transaction_for(self, demand: Demand) -> Transact | None:
         """Return a transaction on the keys that are not blocked now, or None if all are.
 
-        It takes the write lock of each key, which any leaked lock conflicts with. So that a correct
-        participant has no other reason to vote no, it repeats the run's last write, or adds zero.
+        Unless it is read-only, it takes the write lock of each key, which any leaked lock conflicts
+        with. So that a correct participant has no other reason to vote no, it repeats the run's
+        last write, or adds zero (one, if it is merged). It also reads the values that it replaces.
         """
         shards = {self._shard_of(key, demand.coordinator) for key in demand.keys}
         blocked = set(self._blocked_keys(shards))
         keys = [key for key in demand.keys if key not in blocked]
         if not keys:
             return None
+        read = tuple(keys) if self._reads_back else ()
+        if demand.is_read_only:
+            return Transact(read)
         write = {key: self._last_written[key] for key in keys if key in self._last_written}
-        return Transact(write=Map(write), add=Map({key: 0 for key in keys if key not in write}))
+        add = {key: self._increment for key in keys if key not in write}
+        return Transact(read, Map(write), Map(add))
 
     def _blocked_keys(self, shards: Iterable[NodeId]) -> Iterator[str]:
         """Yield the keys of the transactions in doubt whose coordinator is out of reach."""
@@ -147,15 +180,16 @@ class OwedTransactions:
     def similar_calls(self, record: OperationRecord) -> list[OperationRecord]:
         """Return the run's transactions that needed all the nodes of ``record``.
 
-        A read-only transaction skips the second phase, so those count only if none writes.
+        They are read-only if ``record`` is. For one that writes, a read-only transaction proves
+        less, so those count only if none writes.
         """
         nodes = self.nodes_of(record)
         reading: list[OperationRecord] = []
         writing: list[OperationRecord] = []
         for other in self._cluster.history:
             if isinstance(other.call, Transact) and nodes <= self.nodes_of(other):
-                (writing if other.call.write or other.call.add else reading).append(other)
-        return writing or reading
+                (reading if is_read_only(other) else writing).append(other)
+        return reading if is_read_only(record) else writing or reading
 
     def describe_excused(self) -> str:
         """Say which transactions need not commit, or return "" if all must."""

@@ -32,7 +32,7 @@ from splitbrain.scenarios.model import AUTO
 from splitbrain.scenarios.runs.fault_entries import name_fault
 from splitbrain.scenarios.runs.result import SERVICE_RESUMES
 from splitbrain.sim.check.evidence import Evidence
-from splitbrain.sim.check.result import Result
+from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec
 from splitbrain.sim.units import parse_duration
 from splitbrain.sim.validation import FieldError
@@ -44,7 +44,12 @@ if TYPE_CHECKING:
 
 NAME = tolerance.CHECK
 PARAMETERS: Mapping[str, int | str] = {"bound_us": 0, "tolerates": tolerance.NONE, "may_refuse": ""}
-OBLIGATIONS = (RECOVERS, SERVICE_RESUMES)
+QUIESCENCE = Obligation(
+    "quiescence",
+    text="without faults or load, no message about a finished transaction is sent any more",
+    liveness=True,
+)
+OBLIGATIONS = (RECOVERS, SERVICE_RESUMES, QUIESCENCE)
 OFF = -1
 """The value of ``bound_us`` that switches the check off."""
 

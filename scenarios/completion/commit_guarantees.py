@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
+from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.owed_transactions import decision_timeouts_us
+from splitbrain.scenarios.checks.tolerance import parameters_of
 from splitbrain.scenarios.completion.conditions import Conditions
 from splitbrain.scenarios.completion.guarantees import Guarantee, first_reason
 from splitbrain.scenarios.model import AUTO, Scenario
@@ -19,8 +21,15 @@ def commit_guarantees(scenario: Scenario, node: Any, conditions: Conditions) -> 
     yield Guarantee("atomic-commit", bound_us, unless)
     # Only what a transaction reads can show that another one was not atomic.
     has_reads = any(item.arguments.get("read") for item in scenario.workload)
-    no_reads = "" if has_reads else "no transaction reads anything"
+    no_reads = "" if has_reads or _will_be_read_back(scenario) else "no transaction reads anything"
     yield Guarantee("atomic-transactions", unless=conditions.byzantine or no_reads)
     # Each run decides from its own faults which transactions must still commit.
     if scenario.release.demands_service and not conditions.byzantine:
         yield Guarantee("recovers", options={"tolerates": AUTO})
+
+
+def _will_be_read_back(scenario: Scenario) -> bool:
+    """Return whether the listed checks leave the late transactions of ``auto`` switched on."""
+    tolerates = parameters_of(scenario).get("tolerates", AUTO)
+    is_on = tolerates == AUTO and recovers.listed_bound_us(scenario) != recovers.OFF
+    return scenario.release.widens_search and is_on

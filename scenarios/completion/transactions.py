@@ -3,7 +3,8 @@
 They serve two purposes, which need different keys. The *steady* ones measure: the share that
 commits, the number of messages, the length of an outage. Each has keys of its own, or one lost
 message would abort all that begin while its locks are held. The others find bugs. They share the
-key ``x`` of each participant, so that each reads what the one before has left behind.
+key ``x`` of each participant, so that each reads what the one before has left behind. The
+coordinator's also write ``w``, since a shard may mishandle all but one of a transaction's keys.
 """
 
 from __future__ import annotations
@@ -61,7 +62,9 @@ def transaction_workload(scenario: Scenario, conditions: Conditions) -> list[Raw
     else:
         workload += _contending(participants, last_us)
         schedules = [_series(0, last_us, _FREQUENT), *_aimed(scenario, conditions)]
-    return workload + [times | _increment(coordinator, participants, "x") for times in schedules]
+    shared = ("w", "x") if scenario.release.widens_search else ("x",)
+    call = _increment(coordinator, participants, *shared)
+    return workload + [times | call for times in schedules]
 
 
 def transaction_notes(scenario: Scenario) -> Iterator[str]:
@@ -104,8 +107,8 @@ def _transact(coordinator: object, **arguments: object) -> Raw:
     return {"node": coordinator, "invoke": "Transact", "with": arguments}
 
 
-def _increment(coordinator: object, participants: Sequence[NodeId], name: str) -> Raw:
-    keys = [f"{node}/{name}" for node in participants]
+def _increment(coordinator: object, participants: Sequence[NodeId], *names: str) -> Raw:
+    keys = [f"{node}/{name}" for node in participants for name in names]
     return _transact(coordinator, read=keys, add=dict.fromkeys(keys, 1))
 
 

@@ -8,7 +8,8 @@ text: |
   strictly serializable. A coordinator that recovers must finish its transactions. In some seeds
   nodes crash for good, which may block only what the termination protocol cannot resolve. Others
   have no faults, and a transaction must then commit if all vote yes in time. A few aim at a
-  long outage, at votes that arrive at the timeout, or at a clock jump.
+  long outage, at votes that arrive at the timeout, or at a clock jump. Afterwards, every key
+  must be writable and hold what was committed, and the retransmissions must cease.
 protocol: two-phase-commit
 parameters: {vote_timeout: 100ms, inquire: 100ms, resend: 200ms}
 nodes: 3
@@ -131,5 +132,6 @@ checks:
   - always: {that: "splitbrain.protocols.commit.two_phase:no_conflicts_in_doubt"}
   - eventually-always:
       {that: "splitbrain.protocols.commit.two_phase:recovered_transactions_end", bound: 2s}
+  - recovers: {tolerates: auto}  # the loader removes it for old releases
 duration: 5s
 seeds: [1, 2, 3]

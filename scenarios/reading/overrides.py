@@ -121,10 +121,21 @@ def _without_later_entries(raw: Raw, release: object) -> Raw:
     """Remove the entries that ``fuzz-*`` gained after the scenario's release."""
     with suppress(FieldError):  # the loader reports it
         if not parse_release(CURRENT if release is None else release).widens_search:
+            raw = _without_late_transactions(raw)
             for name in (*AIMED_ENTRIES, DEALING):
                 if name in _entries(raw):
                     raw = _with_entry(raw, name, None)
     return raw
+
+
+def _without_late_transactions(raw: Raw) -> Raw:
+    """Remove the check that ``fuzz-2pc`` gained together with the entry `DEALING`."""
+    checks = raw.get("checks")
+    is_bundled = raw.get("name") == "fuzz-two-phase-commit" and DEALING in _entries(raw)
+    if not (is_bundled and isinstance(checks, list)):
+        return raw
+    later = {"recovers": {"tolerates": "auto"}}
+    return {**raw, "checks": [check for check in checks if check != later]}
 
 
 def _entries(raw: Raw) -> Mapping[str, Any]:

@@ -20,7 +20,7 @@ from splitbrain.scenarios.verdict.transaction_probe import TransactionProbe
 EXPERIMENTS: tuple[type[Experiment], ...] = (
     RecoveryProbe,  # Does each type of operation succeed again?
     RelapseProbe,  # Do the types that were failing at the end come back?
-    TransactionProbe,  # Can two-phase commit still write every key?
+    TransactionProbe,  # Can two-phase commit still read and write every key, and then rest?
     OverdueProgress,  # Do the calls that hang at the end meet their deadlines?
     LongerRun,  # Does an excused suspicion come in the end?
     BundledControl,  # Does the bundled Raft serve where a subclass stalls?

@@ -1,4 +1,4 @@
-"""Extends a run of two-phase commit to find out whether its keys can still be written.
+"""Extends a run of two-phase commit to find out what the faults have left behind.
 
 Suppose that a participant keeps the locks of a transaction that a partition has aborted. All nodes
 agree on every outcome, and transactions on other keys go on committing, so no other check notices.
@@ -7,6 +7,13 @@ transaction is then tried until it commits or the bound has passed:
 
     VIOLATED: recovers: each type of operation succeeds again once no fault prevents it
       n1 cannot commit a transaction on n2/k8, n3/k8, although …
+
+These *late transactions* also read each key, and `atomic-transactions` is evaluated again with
+them, so a committed write that a shard has lost comes to light. If no fault lasts, the nodes must
+then fall silent; see `splitbrain.scenarios.checks.resent_messages`.
+
+Most runs pass, so we first merge the transactions into a few large ones. If one of those does not
+commit, that proves nothing, and a copy of the run tries each set of keys by itself.
 
 A single lost message rightly aborts a transaction, so the extension has no loss, and none of the
 delays or slowdowns that never end. `splitbrain.scenarios.checks.owed_transactions` decides which
@@ -24,29 +31,31 @@ from dataclasses import replace
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, NamedTuple, Self
 
-from splitbrain._runtime.text import join_first, join_with_and
 from splitbrain.protocols.values import MINUTE, MS, NodeId
 from splitbrain.scenarios.checks import recovers
+from splitbrain.scenarios.checks.commit import is_read_back
+from splitbrain.scenarios.checks.connectivity import lasting_records
+from splitbrain.scenarios.checks.evaluation import evaluate_check
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
 from splitbrain.scenarios.checks.owed_transactions import (
     Demand,
     OwedTransactions,
     decision_timeouts_us,
     exclusions,
+    is_read_only,
 )
+from splitbrain.scenarios.checks.resent_messages import Resend, await_quiescence
 from splitbrain.scenarios.checks.tolerance import demands_commits
 from splitbrain.scenarios.checks.violation_kinds import error_as_violation
 from splitbrain.scenarios.runs.caveats import Caveat
-from splitbrain.scenarios.runs.fault_entries import name_fault
-from splitbrain.scenarios.runs.result import SERVICE_RESUMES, RunResult
+from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.scenarios.verdict import transaction_findings as findings
 from splitbrain.scenarios.verdict.experiment import NEVER_EXTENDED, Experiment, Outcome, is_violated
-from splitbrain.scenarios.verdict.simulator import Simulation, Simulator, without_checks
+from splitbrain.scenarios.verdict.simulator import Simulation, Simulator, Target, without_checks
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.cluster import Cluster, OperationRecord
 from splitbrain.sim.cluster.node import RunError
 from splitbrain.sim.faults.plan import Plan
-from splitbrain.sim.node_lists import format_nodes
-from splitbrain.sim.units import format_duration
 
 if TYPE_CHECKING:
     from splitbrain.sim.check.result import Result
@@ -55,7 +64,8 @@ if TYPE_CHECKING:
 # probability (1 - p)^12 * p^12, which is below one in ten million for every p.
 _RETRIES = _CONTROLS = 12
 _TIMEOUTS_IN_BOUND = 20
-_MAX_NAMED_KEYS = 4
+_TIMEOUTS_IN_SILENCE = 2  # longer than the pause between two retransmissions, even on a slow clock
+_ATOMICITY = "atomic-transactions"
 
 
 class _Extension(NamedTuple):
@@ -67,6 +77,7 @@ class _Extension(NamedTuple):
         commits: The number of transactions that committed.
         failures: The attempts of the coordinator that could not commit, if there is one.
         error: The exception that ended the extension.
+        resend: A message that was still being sent at the end, if there is one.
     """
 
     calm_us: int
@@ -74,6 +85,12 @@ class _Extension(NamedTuple):
     commits: int
     failures: list[OperationRecord]
     error: RunError | None
+    resend: Resend | None = None
+
+    @property
+    def has_committed_all(self) -> bool:
+        """Whether every transaction that was owed has committed."""
+        return not (self.failures or self.error)
 
 
 class TransactionProbe(Experiment):
@@ -86,7 +103,9 @@ class TransactionProbe(Experiment):
     def __init__(self, first: RunResult) -> None:
         self.first = first
         self.delivered_count = first.cluster.delivered_count
-        self.start_us = first.startup_us + first.scenario.duration_us
+        self.start_us = first.end_us
+        self._reads_back = is_read_back(first.scenario)
+        self._merges = self._reads_back
         self._extension = _Extension(0, "", 0, [], None)
         self._is_continued = False  # whether the run itself is being extended, and not a copy
 
@@ -117,24 +136,56 @@ class TransactionProbe(Experiment):
             return Outcome(why, "skipped", Caveat.unchecked_service(why))
 
         self._is_continued = simulator.probing != "copy" and simulator.can_snapshot(run)
-        simulator.extend(run, self, "snapshot" if self._is_continued else "bare-copy")
+        atomicity = self._examine(simulator, "snapshot" if self._is_continued else "bare-copy")
         self._is_continued = False
-        failures = self._extension.failures
-        if not (failures or self._extension.error):
-            return self._record_pass(self._extension)
-        if failures and not self._commits_in_new_clusters(failures[-1], simulator):
-            return self._record_failed_control(failures[-1])
+        if self._merges and (_is_violation(atomicity) or not self._extension.has_committed_all):
+            was_read_wrong = _is_violation(atomicity)
+            self._merges = False
+            atomicity = self._examine(simulator, "bare-copy")
+            # A small transaction is easier to read in a report, but only a merged one may show it.
+            if was_read_wrong and not _is_violation(atomicity):
+                self._merges = True
+                return self._show_violation(simulator, is_read_wrong=True)
+        if _is_violation(atomicity):
+            return self._show_violation(simulator, is_read_wrong=True)
 
-        result = simulator.extend(run, self, "copy")
+        extension = self._extension
+        if atomicity is not None:
+            self._record_atomicity(atomicity)
+        if extension.failures:
+            failed = extension.failures[-1]
+            if not self._commits_in_new_clusters(failed.node, failed.call, simulator):
+                return self._record_failed_control(failed, simulator)
+        if extension.has_committed_all and extension.resend is None:
+            return self._record_pass(extension)
+        return self._show_violation(simulator, is_read_wrong=False)
+
+    def _examine(self, simulator: Simulator, target: Target) -> Result | None:
+        """Extend the run out of sight, and return the result of ``atomic-transactions`` there."""
+        longer = simulator.extend(self.first, self, target)
+        # The analysis of the run's own history must stay attached to it.
+        return self._check_atomicity(replace(longer, attached={**longer.attached}))
+
+    def _show_violation(self, simulator: Simulator, *, is_read_wrong: bool) -> Outcome:
+        """Repeat the extension in a copy that is fit to be shown, and record what it violates."""
+        result = simulator.extend(self.first, self, "copy")
         result.probe = self
         if (error := self._extension.error) is not None:
             result.error = error
             result.checks = [error_as_violation(error, result.end_us)]
             return Outcome("a longer run raises an exception", replacement=result)
-        if not self._extension.failures:
-            return Outcome("the protocol is not deterministic")  # the first run has reported that
-        recovers.set_result(result, self._violation(result, self._extension))
-        return Outcome("in a longer run, a transaction never commits", replacement=result)
+        atomicity = self._check_atomicity(result) if is_read_wrong else None
+        if atomicity is not None and atomicity.verdict == "violated":
+            _set_atomicity(result, atomicity)
+            return Outcome("in a longer run, a transaction reads a wrong value", replacement=result)
+        calm_us = self._extension.calm_us
+        if failures := self._extension.failures:
+            recovers.set_result(result, findings.report_failed_commit(result, failures, calm_us))
+            return Outcome("in a longer run, a transaction never commits", replacement=result)
+        if (resend := self._extension.resend) is not None:
+            recovers.set_result(result, findings.report_resend(result, resend, calm_us))
+            return Outcome("in a longer run, a message is resent for ever", replacement=result)
+        return Outcome("the protocol is not deterministic")  # the first run has reported that
 
     # -- the extension --------------------------------------------------------------------
 
@@ -158,15 +209,31 @@ class TransactionProbe(Experiment):
         attempts: list[OperationRecord] = []
         try:
             cluster.run_until(calm_us + min(self._timeouts_us, self._bound_us // _RETRIES))
-            owed = OwedTransactions(run.result())
+            owed = OwedTransactions(run.result(), merges=self._merges)
             for demand in owed.demands:
                 attempts = []
                 if not self._try_until_committed(cluster, owed, demand, attempts):
                     return _Extension(calm_us, "", commits, attempts, None)
                 commits += bool(attempts) and has_succeeded(attempts[-1])
+            excused = owed.describe_excused()
+            # A coordinator rightly goes on resending to a participant that stays away.
+            resend = None if excused else self._await_quiescence(run.result())
         except RunError as error:
             return _Extension(calm_us, "", commits, attempts, error)
-        return _Extension(calm_us, owed.describe_excused(), commits, [], None)
+        return _Extension(calm_us, excused, commits, [], None, resend)
+
+    def _await_quiescence(self, run: RunResult) -> Resend | None:
+        if not self._reads_back or lasting_records(run):
+            return None
+        return await_quiescence(run, _TIMEOUTS_IN_SILENCE * self._timeouts_us, self._bound_us)
+
+    def _check_atomicity(self, longer: RunResult) -> Result | None:
+        """Evaluate ``atomic-transactions`` on an extended run, if it has read and has the check."""
+        spec = next((one for one in self.first.scenario.checks if one.id == _ATOMICITY), None)
+        has_read = self._reads_back and self._extension.commits > 0
+        if spec is None or not has_read or self._extension.error is not None:
+            return None
+        return dict(evaluate_check(spec, longer)).get(_ATOMICITY)
 
     def _try_until_committed(
         self,
@@ -196,7 +263,9 @@ class TransactionProbe(Experiment):
             wait_us *= 2
         cluster.run_until(call.invoked_us + wait_us)
 
-    def _commits_in_new_clusters(self, failed: OperationRecord, simulator: Simulator) -> bool:
+    def _commits_in_new_clusters(
+        self, node: NodeId, transaction: Any, simulator: Simulator
+    ) -> bool:
         scenario = replace(without_checks(self.first.scenario), workload=())
 
         def script(run: Simulation) -> RunResult:
@@ -205,7 +274,7 @@ class TransactionProbe(Experiment):
                 cluster.start()
                 run.finish_startup()
                 run.end_background_faults()
-                call = cluster.history[cluster.invoke(failed.node, failed.call)]
+                call = cluster.history[cluster.invoke(node, transaction)]
                 self._await_outcome(cluster, call)
             except RunError as error:
                 return replace(run.result(), error=error)
@@ -219,13 +288,19 @@ class TransactionProbe(Experiment):
 
     # -- results --------------------------------------------------------------------------
 
+    def _record_atomicity(self, result: Result) -> None:
+        """Keep the run's own result, unless it has none, or it held and the longer run does not."""
+        own = dict(self.first.checks).get(_ATOMICITY)
+        if own is None or (own.verdict == "ok" and result.verdict != "ok"):
+            _set_atomicity(self.first, result)
+
     def _record_pass(self, extension: _Extension) -> Outcome:
         first, excused = self.first, extension.excused
         caveat = Caveat("service-not-owed", excused) if excused else None
         if not extension.commits:
             return Outcome(excused or "no transaction uses a key", caveat=caveat)
         keys = "the other keys" if excused else "the same keys"
-        summary = f"in {self._describe_longer_run()}, transactions on {keys} commit"
+        summary = f"in {findings.describe_longer_run(first)}, transactions on {keys} commit"
         text = f"{excused}; {summary}" if excused else summary
         evidence = Evidence()
         evidence.count(recovers.RECOVERS, 1)
@@ -233,44 +308,34 @@ class TransactionProbe(Experiment):
         recovers.set_result(first, None if is_implicit else evidence.verdict(text))
         return Outcome(text, caveat=caveat, is_extended=True)
 
-    def _record_failed_control(self, failed: OperationRecord) -> Outcome:
+    def _record_failed_control(self, failed: OperationRecord, simulator: Simulator) -> Outcome:
         first, owed = self.first, OwedTransactions(self.first)
         attempts = owed.similar_calls(failed)
         finding = "a transaction on the same keys may abort even in a new cluster without faults"
-        if any(map(has_succeeded, attempts)):
+        if any(map(has_succeeded, attempts)) or self._is_read_unlucky(failed, owed, simulator):
             caveat = Caveat.unchecked_service(finding)
             return Outcome(caveat.text, caveat=caveat)
-        why = (
-            f"no transaction that needs {format_nodes(owed.nodes_of(failed))} has committed: "
-            f"{recovers.describe_calls(first, attempts)}. One aborts even in a new cluster without "
-            "faults, so look for a bug in the voting, or a `vote_timeout` below the round trip. If "
-            "the refusal is correct, put `recovers: {tolerates: none}` in `checks`"
-        )
-        recovers.set_result(first, Evidence().lacks(SERVICE_RESUMES, why))
+        recovers.set_result(first, findings.report_refusal(first, owed, failed))
         return Outcome(finding)
 
-    def _describe_longer_run(self) -> str:
-        """Name the extension by what it has left out, since it may not commit with that."""
-        first = self.first
-        faults = (record.fault for record in first.fault_records)
-        left_out = [name_fault(fault) for fault in faults if fault.is_background]
-        if first.scenario.has_lossy_links:
-            left_out.insert(0, "loss")
-        return f"a longer run without {join_with_and(left_out)}" if left_out else "a longer run"
+    def _is_read_unlucky(
+        self, failed: OperationRecord, owed: OwedTransactions, simulator: Simulator
+    ) -> bool:
+        """Return whether a read has failed where a write may abort too, as on slow links."""
+        if not is_read_only(failed):
+            return False
+        call: Any = failed.call
+        writing = owed.transaction_for(Demand(failed.node, call.read))
+        return writing is None or not self._commits_in_new_clusters(failed.node, writing, simulator)
 
-    def _violation(self, run: RunResult, extension: _Extension) -> Result:
-        last = extension.failures[-1]
-        coordinator: NodeId = last.node
-        transaction: Any = last.call
-        keys = join_first([*transaction.write, *transaction.add], _MAX_NAMED_KEYS)
-        why = (
-            f"{coordinator} cannot commit a transaction on {keys}, although its "
-            f"nodes are up and connected, and no message is lost from "
-            f"{format_duration(extension.calm_us)} on: "
-            f"{recovers.describe_calls(run, extension.failures)}. It commits in a new cluster, so "
-            "look for a lock that is never released, or a node that never stops refusing. If the "
-            "refusal is correct, put `recovers: {tolerates: none}` in `checks`"
-        )
-        return Evidence().violate(
-            recovers.RECOVERS, why, [coordinator], run.end_us, operations=[last], summary=why
-        )
+
+def _is_violation(result: Result | None) -> bool:
+    return result is not None and result.verdict == "violated"
+
+
+def _set_atomicity(run: RunResult, result: Result) -> None:
+    names = [name for name, _ in run.checks]
+    if _ATOMICITY in names:
+        run.checks[names.index(_ATOMICITY)] = _ATOMICITY, result
+    else:
+        run.checks.append((_ATOMICITY, result))

@@ -44,13 +44,14 @@ def test_committed_share_under_loss_agrees_with_theory(loss):
 @pytest.mark.parametrize(("nodes", "participants"), [(1, 1), (4, 3), (17, 16), (33, 32), (40, 32)])
 def test_transactions_use_every_node_up_to_the_limit(nodes, participants):
     scenario = {**COMMIT, "nodes": nodes}
-    assert {len(item.arguments["add"]) for item in sb.load(scenario).workload} == {participants}
+    for item in sb.load(scenario).workload:
+        assert len({key.partition("/")[0] for key in item.arguments["add"]}) == participants
     assert ("7 nodes will stay idle" in report_of(scenario)) == (nodes == 40)
 
 
 def test_transactions_use_the_listed_shards():
     scenario = sb.load({**COMMIT, "parameters": {"shards": ["n1", "n4"]}})
-    assert scenario.workload[-1].arguments["read"] == ("n1/x", "n4/x")
+    assert scenario.workload[-1].arguments["read"] == ("n1/w", "n1/x", "n4/w", "n4/x")
 
 
 def test_node_that_a_fault_names_participates_beyond_the_limit():

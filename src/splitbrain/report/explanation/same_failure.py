@@ -63,7 +63,8 @@ class Failure:
         if outcomes:
             return any(outcomes) or outcomes[0]
         # An exception ends a run, and a run that has failed otherwise is not probed for recovery.
-        if again.error is not None or (self._is_of_recovery and failures(again)):
+        needs_probe = self._is_of_recovery or self._run.probe is not None
+        if again.error is not None or (needs_probe and failures(again)):
             return None
         return False
 

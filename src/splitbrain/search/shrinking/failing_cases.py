@@ -47,7 +47,8 @@ def explicit_scenario(run: RunResult, check: str) -> Raw:
     if check in names:
         # `recovers` applies even if it is not listed, so dropping it would only reset its bound.
         has_bound = recovers.listed_bound_us(run.scenario) is not None
-        kept = (check, recovers.NAME) if has_bound else (check,)
+        is_extended = run.probe is not None  # then it also makes the calls that show the failure
+        kept = (check, recovers.NAME) if has_bound or is_extended else (check,)
         checks = [one for one, name in zip(checks, names, strict=True) if name in kept]
     faults = serialize_plan(run.initial_plan_to_write.sorted())
     return {**raw, "faults": faults, "seeds": [run.seed], "checks": checks}

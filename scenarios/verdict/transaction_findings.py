@@ -1,0 +1,87 @@
+"""Words what the late transactions of `transaction_probe` have found."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Any
+
+from splitbrain._runtime.text import join_first, join_with_and
+from splitbrain.scenarios.checks import recovers
+from splitbrain.scenarios.checks.owed_transactions import OwedTransactions, is_read_only
+from splitbrain.scenarios.checks.resent_messages import Resend
+from splitbrain.scenarios.checks.transaction_names import name_transactions
+from splitbrain.scenarios.runs.fault_entries import name_fault
+from splitbrain.scenarios.runs.result import SERVICE_RESUMES, RunResult
+from splitbrain.sim.check.commit import format_tx_id
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.cluster import OperationRecord
+from splitbrain.sim.node_lists import format_nodes
+from splitbrain.sim.units import format_duration
+
+if TYPE_CHECKING:
+    from splitbrain.sim.check.result import Result
+
+_MAX_NAMED_KEYS = 4
+_OPT_OUT = "put `recovers: {tolerates: none}` in `checks`"
+
+
+def describe_longer_run(run: RunResult) -> str:
+    """Name a run's extension by what it has left out, since it may not commit with that."""
+    faults = (record.fault for record in run.fault_records)
+    left_out = [name_fault(fault) for fault in faults if fault.is_background]
+    if run.scenario.has_lossy_links:
+        left_out.insert(0, "loss")
+    return f"a longer run without {join_with_and(left_out)}" if left_out else "a longer run"
+
+
+def report_failed_commit(
+    run: RunResult, attempts: Sequence[OperationRecord], calm_us: int
+) -> Result:
+    """Return the violation for a transaction that commits in a new cluster, but not in this one."""
+    last = attempts[-1]
+    call: Any = last.call
+    keys = join_first([*call.write, *call.add] or [*call.read], _MAX_NAMED_KEYS)
+    kind = "read-only transaction" if is_read_only(last) else "transaction"
+    why = (
+        f"{last.node} cannot commit a {kind} on {keys}, although its nodes are up and connected, "
+        f"and no message is lost from {format_duration(calm_us)} on: "
+        f"{recovers.describe_calls(run, attempts)}. It commits in a new cluster, so look for a "
+        "lock that is never released, or a node that never stops refusing. If the refusal is "
+        f"correct, {_OPT_OUT}"
+    )
+    return Evidence().violate(
+        recovers.RECOVERS, why, [last.node], run.end_us, operations=[last], summary=why
+    )
+
+
+def report_refusal(run: RunResult, owed: OwedTransactions, failed: OperationRecord) -> Result:
+    """Return the inconclusive result for a kind of transaction that has committed nowhere."""
+    nodes = format_nodes(owed.nodes_of(failed))
+    if is_read_only(failed):
+        why = (
+            f"no read-only transaction that needs {nodes} has committed. One does not commit even "
+            "in a new cluster without faults, although one that writes the same keys does"
+        )
+    else:
+        calls = recovers.describe_calls(run, owed.similar_calls(failed))
+        why = (
+            f"no transaction that needs {nodes} has committed: {calls}. One aborts even in a new "
+            "cluster without faults, so look for a bug in the voting, or a `vote_timeout` below "
+            "the round trip"
+        )
+    return Evidence().lacks(SERVICE_RESUMES, f"{why}. If the refusal is correct, {_OPT_OUT}")
+
+
+def report_resend(run: RunResult, resend: Resend, calm_us: int) -> Result:
+    """Return the violation for a message that is still being sent in an idle cluster."""
+    tx = resend.message.tx
+    name = name_transactions(run).by_id.get(tx) or format_tx_id(tx)
+    why = (
+        f"{resend.src} still sends {type(resend.message).__name__} for the finished transaction "
+        f"{name} to {resend.dst}, although all nodes are up and connected, and no message is lost "
+        f"from {format_duration(calm_us)} on. Look for an acknowledgement that is never sent or "
+        "never counted, or a timer that is never cancelled. If the retransmissions are intended, "
+        f"{_OPT_OUT}"
+    )
+    nodes = [resend.src, resend.dst]
+    return Evidence().violate(recovers.QUIESCENCE, why, nodes, resend.at_us, keys=[tx], summary=why)
