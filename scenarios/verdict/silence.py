@@ -28,8 +28,10 @@ from typing import NamedTuple, Self
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks import recovers, tolerance
+from splitbrain.scenarios.checks.connectivity import lasting_records
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
 from splitbrain.scenarios.checks.recovery_period import SWITCH_OFF, name_types
+from splitbrain.scenarios.checks.service_limits import is_raft
 from splitbrain.scenarios.checks.unanswered_calls import (
     always_refused_calls,
     excused_nodes,
@@ -101,6 +103,8 @@ class Silence(Experiment):
         """Return the experiment if a subclass has left calls unserved at nodes that are running."""
         scenario = run.scenario
         if not (_is_checked(run) and any(map(_is_subclass, scenario.kinds.classes))):
+            return None
+        if _is_excused_by_lasting_faults(run):
             return None
         calls = [call for call in received_calls(run) if _has_control(scenario, call)]
         refused = [
@@ -301,6 +305,13 @@ def _is_checked(run: RunResult) -> bool:
         return False
     is_off = not scenario.checks or recovers.listed_bound_us(scenario) == recovers.OFF
     return not (is_off or is_violated(run))
+
+
+def _is_excused_by_lasting_faults(run: RunResult) -> bool:
+    """Return whether a Raft need not tolerate the faults that last, as with flexible quorums."""
+    if not (is_raft(run.scenario) and any(record.acted for record in lasting_records(run))):
+        return False
+    return isinstance(tolerance.final_core(run), tolerance.Exemption)
 
 
 def _is_subclass(cls: type) -> bool:

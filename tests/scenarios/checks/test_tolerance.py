@@ -272,15 +272,23 @@ def test_an_outage_that_would_end_in_a_longer_run_has_a_note():
 
 
 @pytest.mark.parametrize(
-    ("keys", "reason"),
+    ("protocol", "keys", "reason"),
     [
-        ({"checks": ["replicated-log"]}, "no fault took effect"),
-        ({"checks": ["auto", {"recovers": {"bound": "off"}}]}, "bound: off"),
+        (  # a subclass would be compared with the bundled class, even without a fault
+            "tests.scenarios.checks.recovering_store:Store",
+            {"nodes": 1, "parameters": {"capacity": 3}, "checks": ["linearizable"]},
+            "no fault took effect",
+        ),
+        (
+            f"{MODULE}:StopsCommitting",
+            {"checks": ["auto", {"recovers": {"bound": "off"}}]},
+            "bound: off",
+        ),
     ],
     ids=["no-fault", "switched-off"],
 )
-def test_an_outage_until_the_end_that_was_not_checked_has_a_note(keys, reason):
-    result = run(f"{MODULE}:StopsCommitting", traffic={"clients": 2, "think": "100ms"}, **keys)
+def test_an_outage_until_the_end_that_was_not_checked_has_a_note(protocol, keys, reason):
+    result = run(protocol, traffic={"clients": 2, "think": "100ms"}, **keys)
     assert "until the end" in str(result.timeline)
     assert result.passed and reason in result.notes[0]
 
