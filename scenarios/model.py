@@ -27,6 +27,8 @@ AUTO: Final = "auto"
 """The value of ``nemesis`` or ``checks`` that leaves the choice to splitbrain."""
 LOSS_UNTIL: Final = "loss_until"
 """The key that ends the loss of ``link``. A loaded scenario has that loss among its ``faults``."""
+ENDS_EARLY: Final = "ends_early"
+"""The key that lets a run end once every check is decided."""
 AUTO_NOT_LOADED = (
     "nemesis: auto must be set when the scenario is loaded, not with dataclasses.replace; "
     "for example, sb.run(scenario, nemesis='auto')"
@@ -181,6 +183,7 @@ class Scenario:
         takes_measures: Internal. Whether a run computes its ``measures`` as soon as it ends, before
             the check ``recovers`` can extend it in place. A sweep sets it.
         control: Internal. What the bundled Raft has shown about this scenario.
+        ends_early: Whether a run that holds may end before ``duration_us``.
     """
 
     name: str
@@ -221,6 +224,7 @@ class Scenario:
     completion: Completion | None = field(default=None, repr=False, compare=False)
     takes_measures: bool = field(default=False, kw_only=True, repr=False)
     control: ControlFinding = field(default=ControlFinding(), kw_only=True, repr=False)
+    ends_early: bool = field(default=False, kw_only=True, repr=False)
 
     @property
     def written(self) -> Mapping[str, Any]:

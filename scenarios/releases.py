@@ -294,6 +294,8 @@ class Release(NamedTuple):
         There and under ``checks: auto``, a subclass must not always refuse a type of operation.
         A subclass of Raft owes service with unusual settings too, such as learners.
         Two-phase commit gets two writes on a shard, is read back, and must stop resending.
+        Most generated runs of a replicated log end early, and a supposition's other faults end
+        with its wait.
         """
         return self >= (1, 1)
 

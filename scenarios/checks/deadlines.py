@@ -95,7 +95,7 @@ def awaited_faults(run: RunResult) -> list[FaultRecord]:
 
     These have disturbed a node, or are still to come in a run that a playground shows halfway.
     """
-    is_unfinished = run.end_us < run.startup_us + run.scenario.duration_us
+    is_unfinished = run.end_us < run.regular_end_us
     records = run.fault_records
     if (loss_end_us := run.scenario.link_losses_end_us) is not None:
         records.append(ending_loss_record(run.cluster, loss_end_us))

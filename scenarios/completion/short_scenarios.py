@@ -26,6 +26,7 @@ from splitbrain.scenarios.completion.guarantees import activity_for, activity_no
 from splitbrain.scenarios.completion.unbounded_checks import lacks_bound, with_bound
 from splitbrain.scenarios.model import (
     AUTO,
+    ENDS_EARLY,
     CheckSpec,
     Completion,
     DerivedCheck,
@@ -92,6 +93,8 @@ def _complete(written: Raw, data: Raw, profile: Profile, source: Path | None) ->
         data["duration"] = format_duration(duration_us)
     draft = _read_draft(data, profile, source)
     conditions = conditions_of(draft)
+    if written.get("duration") is None and _idles_after_faults(draft, profile):
+        data.setdefault(ENDS_EARLY, True)
     if supplies_activity:
         data |= activity_for(draft, profile, conditions)
         draft = _read_draft(data, profile, source)
@@ -125,6 +128,12 @@ def _complete(written: Raw, data: Raw, profile: Profile, source: Path | None) ->
     return replace(scenario, raw=raw, completion=completion)
 
 
+def _idles_after_faults(draft: Scenario, profile: Profile) -> bool:
+    """Return whether ``nemesis: auto`` keeps clients busy until the deadlines have passed."""
+    has_clients = profile.activity_key == "traffic"
+    return has_clients and draft.nemesis == AUTO and draft.release.widens_search
+
+
 def _check_implied_size(written: Raw) -> None:
     """Point an error about the cluster's size at the name that implies it."""
     last = last_named_node(written)
@@ -135,7 +144,8 @@ def _check_implied_size(written: Raw) -> None:
 
 
 def _report_order(key: str) -> int:
-    return ("nodes", "duration", "parameters", "traffic", "workload", "checks").index(key)
+    order = ("nodes", "duration", ENDS_EARLY, "parameters", "traffic", "workload", "checks")
+    return order.index(key)
 
 
 def _with_default_nodes(error: FieldError, count: int) -> FieldError:

@@ -56,4 +56,5 @@ checks:
   - converged: {field: machine}
   - recovers: {may_refuse: []}  # a subclass must serve each type of operation
 duration: 5s
+ends_early: true
 seeds: [1, 2, 3]

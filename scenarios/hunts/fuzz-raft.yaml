@@ -458,4 +458,5 @@ checks:
   - always: {that: "splitbrain.protocols.consensus.raft.invariants:leases_are_backed"}
   - recovers: {tolerates: auto}
 duration: 5s
+ends_early: true
 seeds: [1, 2, 3]

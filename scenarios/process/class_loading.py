@@ -213,6 +213,6 @@ def hints_of(cls: type) -> dict[str, Any]:
         raise FieldError(f"{cls.__module__}:{cls.__qualname__}", allowed, hint=why) from error
 
 
-def is_bundled_protocol(cls: type) -> bool:
-    """Return whether a class is part of a bundled protocol or of one of its seeded bugs."""
-    return cls.__module__.startswith("splitbrain.protocols.")
+def is_bundled_protocol(definition: object) -> bool:
+    """Return whether a class or function is part of a bundled protocol or of its seeded bugs."""
+    return str(getattr(definition, "__module__", "")).startswith("splitbrain.protocols.")

@@ -43,6 +43,8 @@ SCENARIO = {
     "release": "An earlier release whose defaults and random draws apply. splitbrain writes this "
     "key when it repeats what that release stored. Default: the installed release.",
     "loss_until": "The time at which the `loss` and `burst` of all links end. Default: never.",
+    "ends_early": "Whether a run of a replicated log may end once every check is decided. Default: "
+    "false, but true for Raft under `nemesis: auto` without a `duration`.",
 }
 
 LINK = {

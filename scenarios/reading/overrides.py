@@ -8,6 +8,7 @@ from contextlib import suppress
 from copy import deepcopy
 from typing import Any
 
+from splitbrain.scenarios.model import ENDS_EARLY
 from splitbrain.scenarios.process.parameter_types import given_twice
 from splitbrain.scenarios.reading.aimed_cases import AimedCase, apart_from
 from splitbrain.scenarios.reading.draw_syntax import (
@@ -87,6 +88,8 @@ def with_overrides(raw: Mapping[str, Any], changes: Mapping[str, Any]) -> Raw:
     if names_graph(changes.get("topology")) and not isinstance(changed.get("nodes"), int):
         changed = without_node_ids(changed)
     changed = _without_later_entries(changed, changes.get("release", changed.get("release")))
+    if changes.get("duration") is not None:  # whoever sets a duration wants all of it
+        changed.pop(ENDS_EARLY, None)
     errors: list[FieldError] = []
     spelled: dict[str, str] = {}  # canonical path -> how the user first wrote it
     # `off` comes before the other overrides, so that it never undoes one of them.
@@ -122,6 +125,7 @@ def _without_later_entries(raw: Raw, release: object) -> Raw:
     with suppress(FieldError):  # the loader reports it
         if not parse_release(CURRENT if release is None else release).widens_search:
             raw = _without_late_transactions(raw)
+            raw.pop(ENDS_EARLY, None)
             for name in (*AIMED_ENTRIES, DEALING):
                 if name in _entries(raw):
                     raw = _with_entry(raw, name, None)

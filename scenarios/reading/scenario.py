@@ -20,7 +20,14 @@ from splitbrain.scenarios.checks.activity_hints import activity_hint
 from splitbrain.scenarios.checks.check_hints import CheckHints
 from splitbrain.scenarios.checks.parse import check_names, parse_checks
 from splitbrain.scenarios.checks.sometimes_assertions import parse_coverage_conditions
-from splitbrain.scenarios.model import AUTO, LOSS_UNTIL, CheckSpec, Scenario, failure_domains
+from splitbrain.scenarios.model import (
+    AUTO,
+    ENDS_EARLY,
+    LOSS_UNTIL,
+    CheckSpec,
+    Scenario,
+    failure_domains,
+)
 from splitbrain.scenarios.process.class_loading import protocols_named
 from splitbrain.scenarios.process.client_settings import CLIENT, COMMAND_PROTOCOLS
 from splitbrain.scenarios.process.command_scenarios import with_absolute_directories
@@ -84,7 +91,7 @@ KEYS = (
     *("link", "service", "inbox", "disk", "clocks", "workload", "traffic", "faults", "nemesis"),
     *("checks", "metrics", "duration", "seeds", "unavailable_after", "random_ties", "mistake"),
     *("sometimes", "draw", "drawn", FITTED, "assumptions", "time_scale", "simpy", "release"),
-    LOSS_UNTIL,
+    *(LOSS_UNTIL, ENDS_EARLY),
 )
 """The top-level keys of a scenario file."""
 REQUIRED_KEYS = ("protocol", "nodes", "duration")
@@ -164,6 +171,9 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
     for key in ("draw", "drawn"):  # only their syntax: paths and values need a valid scenario
         fields.read_optional(key, parse_draw, None)
     fields.read_optional(FITTED, parse_fitting, None)
+    # Decide this here, because a campaign or a replay drops the metrics, and must end alike.
+    is_measured = bool(values["metrics"] or values["sometimes"])
+    values["ends_early"] = fields.read_optional(ENDS_EARLY, parse_flag, False) and not is_measured
     fields.errors[:] = [at_bare_name(one, bare) for error in fields.errors for one in error.errors]
     fields.raise_errors()
     assert context.right is not None and context.topology is not None

@@ -100,10 +100,10 @@ def check_with(
 
 
 def _evaluate(run: RunResult) -> None:
-    if run.error is None:
-        run.checks = evaluate_checks(run)
-    else:
+    if run.error is not None:
         run.checks = [error_as_violation(run.error, run.end_us)]
+    elif run.final_calm is None:  # a run that has ended early was checked in order to end
+        run.checks = evaluate_checks(run)
     withdraw_if_log_was_dropped(run)
 
 

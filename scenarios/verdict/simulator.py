@@ -31,6 +31,8 @@ class Simulation(Protocol):
     seed: int
     cluster: Cluster
 
+    @property
+    def awaits_trigger(self) -> bool: ...
     def finish_startup(self) -> None: ...
     def stop_faults_and_invariants(self) -> None: ...
     def end_background_faults(self) -> None: ...
@@ -196,6 +198,7 @@ def _copy_findings(run: RunResult, copy: RunResult) -> None:
     copy.skipped_metrics = run.skipped_metrics
     copy.situations = run.situations
     copy.wall_s = run.wall_s
+    copy.final_calm = run.final_calm
     copy.cluster.warnings[:] = run.cluster.warnings
     for rule, why in run.cluster.inconclusive.items():
         if rule != UNREAD:

@@ -112,7 +112,7 @@ def _waits(run: RunResult, records: Sequence[FaultRecord]) -> Iterator[_Wait]:
     """Yield a wait for each period of tolerated faults that ended with unserved clients."""
     assert run.scenario.traffic is not None
     timeout_us = run.scenario.traffic.options.timeout_us
-    end_us = run.startup_us + run.scenario.duration_us  # without any extension
+    end_us = run.regular_end_us
     # A run of real processes is exempt from all demands, but must say which ones it leaves out.
     find_core = tolerance.find_core if run.on == "simulator" else tolerance.reachable_majority
     blocking = _blocking(records)
@@ -157,7 +157,10 @@ def _suppose(run: RunResult, records: Sequence[FaultRecord], at_us: int) -> Supp
         if record.began_us > at_us:
             continue
         fault = _as_timed_fault(record, run.startup_us)
-        if record.index not in lasting:
+        if record.index not in lasting and _spans_wait(original, record, at_us):
+            fault = replace(fault, until_us=max(fault.at_us, at_us - run.startup_us) + 1)
+            calm_us = max(calm_us, at_us + 1 + fault.longest_delay_us)
+        elif record.index not in lasting:
             calm_us = max(calm_us, record.over_us or 0)
         elif record.ended_us is not None:
             fault = replace(fault, until_us=None, supposed=True)
@@ -189,6 +192,16 @@ def _suppose(run: RunResult, records: Sequence[FaultRecord], at_us: int) -> Supp
         bounded = replace(check, parameters={**listed, "bound_us": bound_us})
         trial = replace(trial, duration_us=trial_us, checks=(bounded,))
     return Supposition(scenario, trial)
+
+
+def _spans_wait(scenario: Scenario, record: FaultRecord, at_us: int) -> bool:
+    """Return whether a generated fault goes on after a wait, and is to end with it instead.
+
+    Replays and lossy links may last as long as all other faults together. The trial would have to
+    simulate that time, which says nothing about the wait.
+    """
+    is_generated = scenario.has_generated_faults and scenario.release.widens_search
+    return is_generated and record.fault.until_us is not None and record.is_in_force(at_us)
 
 
 def _as_timed_fault(record: FaultRecord, startup_us: int) -> Fault:

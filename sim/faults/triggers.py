@@ -74,6 +74,11 @@ class TriggerMonitor:
             self._armed = [armed for armed in self._armed if armed.fault in keep]
             self._update_listeners()
 
+    @property
+    def is_waiting(self) -> bool:
+        """Whether an event could still start a fault."""
+        return not all(armed.has_expired(self._cluster.now) for armed in self._armed)
+
     def _update_listeners(self) -> None:
         for node in self._resolve((Target("all"),)):
             self._cluster.instrument_node(node).listener = self._on_event if self._armed else None

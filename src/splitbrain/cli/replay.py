@@ -291,7 +291,7 @@ def _ended_like(run: RunResult, trace: Trace, path: Path) -> bool:
     """Return whether the exception that ended ``run`` also ended the recorded run."""
     from splitbrain.scenarios.runs.run_directory import read_result
 
-    if run.end_us < run.startup_us + run.scenario.duration_us:  # only an exception ends it early
+    if run.end_us < run.regular_end_us:  # only an exception cuts it short
         return run.end_us == trace.end_us
     return (read_result(path.parent) or {}).get("why") == run.verdict.why
 

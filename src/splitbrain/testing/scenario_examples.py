@@ -28,7 +28,7 @@ from splitbrain._runtime.example_tally import OPEN, Tally, record_not_tried
 from splitbrain.scenarios.auto.generator import lacks_permanent_crash
 from splitbrain.scenarios.checks.own_liveness import NO_PERMANENT_CRASH
 from splitbrain.scenarios.loader import ScenarioError, read_raw
-from splitbrain.scenarios.model import AUTO, LOSS_UNTIL, Scenario
+from splitbrain.scenarios.model import AUTO, ENDS_EARLY, LOSS_UNTIL, Scenario
 from splitbrain.scenarios.reading.draw_syntax import parse_draw
 from splitbrain.scenarios.reading.drawn_configurations import validating_values_late
 from splitbrain.sim.faults.plan import Plan, serialize_plan
@@ -60,6 +60,7 @@ def concrete_data(scenario: Scenario, seed: int) -> Raw:
     """Return the scenario that ``seed`` draws, without the keys that do not affect its run."""
     items = scenario.for_seed(seed).raw.items()
     kept = {key: value for key, value in items if key not in _WITHOUT_EFFECT and value is not None}
+    kept.pop(ENDS_EARLY, None)  # the test's own assertions may be about the rest of the run
     if scenario.raw.get("draw"):
         kept["drawn"] = {}  # in place of a copy of ``draw``, which would swamp a failure's report
     return dict(with_local_code(kept))

@@ -16,7 +16,7 @@ from typing import Any
 from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.completion.unbounded_checks import checks_with_bounds
 from splitbrain.scenarios.loader import from_value
-from splitbrain.scenarios.model import AUTO, Scenario
+from splitbrain.scenarios.model import AUTO, ENDS_EARLY, Scenario
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.releases import KEY
 from splitbrain.scenarios.runner import build, full_plan, run_scenario
@@ -33,7 +33,8 @@ def pin_scenario(scenario: Scenario, seed: int) -> Scenario:
     """
     scenario = scenario.for_seed(seed)
     faults = serialize_plan(_pinned_plan(scenario, seed))
-    raw = {key: value for key, value in scenario.raw.items() if key != "nemesis"}
+    # A class may add a fault at any time, so nothing is decided before the end.
+    raw = {key: value for key, value in scenario.raw.items() if key not in ("nemesis", ENDS_EARLY)}
     raw |= {"faults": faults, "seeds": [seed], KEY: str(scenario.release)}
     written_checks = editable_data(scenario).get("checks")
     if _nemesis_disables_recovers(scenario):

@@ -329,9 +329,8 @@ def _collect_untraced(run: RunResult) -> Untraced:
     cluster = run.cluster
     kinds = list(run.scenario.kinds)
     untraced = Untraced(run.startup_us, needs_began="decisions" not in run.scenario.kinds.watched)
-    planned_us = run.startup_us + run.scenario.duration_us
-    if run.end_us > planned_us:
-        untraced.extended_us = planned_us
+    if run.end_us > run.regular_end_us:
+        untraced.extended_us = run.regular_end_us
     untraced.is_cut_short = is_cut_short(run)
     if len(kinds) > 1:
         untraced.groups = [(kind.protocol.name, tuple(kind.nodes)) for kind in kinds]
@@ -367,7 +366,7 @@ def _collect_untraced(run: RunResult) -> Untraced:
 
 def is_cut_short(run: RunResult) -> bool:
     """Return whether a simulation stopped before its planned end."""
-    return run.on == "simulator" and run.end_us < run.startup_us + run.scenario.duration_us
+    return run.on == "simulator" and run.end_us < run.regular_end_us
 
 
 def _commit_points(run: RunResult) -> Iterator[tuple[int, int]]:

@@ -9,7 +9,7 @@ from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.completion.unbounded_checks import checks_with_bounds
 from splitbrain.scenarios.loader import from_value
-from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.model import ENDS_EARLY, Scenario
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.search.shrinking.candidates import Case, Raw
@@ -34,7 +34,7 @@ class Size:
 
 def explicit_scenario(run: RunResult, check: str) -> Raw:
     """Return a run's scenario with all faults listed explicitly and only the failed check."""
-    dropped = ["nemesis", "metrics", "seeds", "drawn"]
+    dropped = ["nemesis", "metrics", "seeds", "drawn", ENDS_EARLY]
     # Besides the nemesis, three things depend on `time_scale`: how long `converged` waits for the
     # replicas, whether `progress` takes the faults for generated ones, and how often `submit` sends
     # commands to a program whose log is watched.
