@@ -63,6 +63,14 @@ def test_a_raft_that_skips_the_inherited_start_violates_a_rule(cls, time_us):
     assert verdict.counterexample.time_us == time_us
 
 
+def test_the_explanation_points_to_the_start_that_does_nothing():
+    location = sb.explain(sb.run(scenario(NeverStarts))).steps[-1].location
+    assert (location.file.rpartition("/")[2], location.function) == (
+        "test_broken_subclasses.py",
+        "on_start",
+    )
+
+
 @pytest.mark.parametrize(
     ("cls", "problem", "method"),
     [

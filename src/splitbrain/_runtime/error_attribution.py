@@ -138,7 +138,8 @@ def is_user_frame(frame: FrameType, *processes: object) -> bool:
     Comprehensions do not count, because they have frames only in Python 3.11.
     """
     code, package = frame.f_code, str(frame.f_globals.get("__name__")).partition(".")[0]
-    if code.co_name in ("<listcomp>", "<setcomp>", "<dictcomp>") or code.co_filename == "<string>":
+    is_generated = code.co_filename in ("<string>", "<first call>")
+    if is_generated or code.co_name in ("<listcomp>", "<setcomp>", "<dictcomp>"):
         return False
     return is_user_code(code.co_filename) or (
         package != "splitbrain"
