@@ -30,7 +30,9 @@ repeat that warning, but it does not change the verdict or the exit code. The li
 
 * If your helper has the name and signature of a new bundled method, and your class never calls it,
   it becomes an override of that method.
-* Former names stay reserved. Even in new code, ``lay_down(self, ctx)`` overrides ``step_down``.
+* Former names stay reserved. Even in new code, ``lay_down(self, ctx)`` overrides ``step_down``, and
+  the explanation of a failure says so. The exception is a handler that you register only for other
+  events than the bundled method's, and that does not call that method: it overrides nothing.
 * If you patch a method of a process class under its former name, for example with ``mock.patch``,
   the patch takes effect only when the next instance is created. To patch an instance, or a class
   that is not a process, use the current name.

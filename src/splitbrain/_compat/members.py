@@ -11,7 +11,7 @@ from __future__ import annotations
 import inspect
 import sys
 from collections.abc import Iterator, Mapping
-from typing import Any
+from typing import Any, NamedTuple
 
 from splitbrain._compat.inspection import (
     annotated_names,
@@ -20,12 +20,26 @@ from splitbrain._compat.inspection import (
     signature_of,
 )
 from splitbrain._compat.keywords import translate_keywords
-from splitbrain._compat.name_clashes import accepts_calls_of, declared_names, is_own_member
+from splitbrain._compat.name_clashes import (
+    accepts_calls_of,
+    declared_names,
+    is_own_handler,
+    is_own_member,
+    own_members,
+)
 from splitbrain._compat.raft_bases import methods_that_left, restore_raft_extensions
 
 _TABLE = "__former_names__"  # on a base class: the renames that it introduces
 _LINKED = "__linked_names__"  # on each subclass: the (former, current) pairs that apply to it
 _CLASHES = "__clashing_names__"  # on each subclass: the pairs whose current name the user reuses
+
+
+class FormerOverride(NamedTuple):
+    """A member of the user's class ``owner`` that overrides ``current``, once called ``former``."""
+
+    owner: type
+    former: str
+    current: str
 
 
 def register(cls: type, names: Mapping[str, str], keywords: Mapping[str, dict[str, str]]) -> None:
@@ -60,7 +74,7 @@ def link(cls: type) -> None:
     if not hasattr(cls, _TABLE):
         return
     restore_raft_extensions(cls)
-    renames = frozenset((old, new) for old, new, _ in _rows(cls) if old != new)
+    renames = _find_renames(cls)
     clashes = _find_clashes(cls, renames)
     setattr(cls, _LINKED, renames)
     setattr(cls, _CLASHES, clashes)
@@ -100,13 +114,42 @@ def names_of_member(cls: type, name: str) -> set[str]:
     return {name, *(alias for alias, member in vars(cls).items() if _is_alias_of(member, name))}
 
 
+def overrides_by_former_name(cls: type) -> Iterator[FormerOverride]:
+    """Yield the user's members of ``cls`` that replace a bundled one by having its former name."""
+    renames = sorted(getattr(cls, _LINKED, ()))
+    for base in _user_classes(cls):
+        members = own_members(base)
+        for old, new in renames:
+            is_linked = _is_alias_of(vars(base).get(new), old)
+            if old in members and (is_linked or (old, new) in getattr(cls, _CLASHES)):
+                yield FormerOverride(base, old, new)
+
+
+def _user_classes(cls: type) -> list[type]:
+    return [base for base in cls.__mro__[:-1] if not _is_bundled(base)]
+
+
+def _find_renames(cls: type) -> frozenset[tuple[str, str]]:
+    """Return the renames of ``cls``, except those whose former name is a user's own handler."""
+    users = _user_classes(cls)
+    bundled = [base for base in cls.__mro__ if _is_bundled(base)]
+    return frozenset(
+        (old, new)
+        for old, new, _ in _rows(cls)
+        if old != new and not is_own_handler(old, new, users, bundled)
+    )
+
+
 def _rows(cls: type) -> list[tuple[str, str, tuple[tuple[str, str], ...]]]:
     return [row for base in cls.__mro__ for row in vars(base).get(_TABLE, ())]
 
 
 def _add_aliases(cls: type) -> None:
     namespaces = [(base, vars(base)) for base in cls.__mro__[:-1]]
+    renames = getattr(cls, _LINKED, ())
     for old, new, keywords in _rows(cls):
+        if old != new and (old, new) not in renames:
+            continue
         for base, members in namespaces:
             if old == new:  # only its parameters were renamed
                 _accept_both_keywords(base, new, dict(keywords))
@@ -182,7 +225,7 @@ def _accept_both_keywords(cls: type, name: str, keywords: dict[str, str]) -> Non
 
 def _find_clashes(cls: type, renames: frozenset[tuple[str, str]]) -> frozenset[tuple[str, str]]:
     """Return the renames whose current name a user's class gives to an unrelated member."""
-    users = [base for base in cls.__mro__[:-1] if not _is_bundled(base)]
+    users = _user_classes(cls)
     if not users:
         return frozenset()
     bundled = [base for base in cls.__mro__ if _is_bundled(base)]

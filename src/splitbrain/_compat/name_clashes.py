@@ -103,6 +103,30 @@ def is_own_member(
     return not overrides
 
 
+def is_own_handler(
+    old: str, new: str, user_classes: Sequence[type], bundled_classes: Sequence[type]
+) -> bool:
+    """Return whether the user's method ``old`` is unrelated to ``new``, which once had that name.
+
+    It is if the class that introduces it registers it only for events that ``new`` does not handle,
+    and never uses the inherited ``old``.
+    """
+    owners = [cls for cls in user_classes if _is_defined(old, cls)]
+    if not owners:
+        return False
+    members = own_members(owners[-1])
+    events = _events(members[old])
+    if not events or any(events & _events(vars(cls).get(new)) for cls in bundled_classes):
+        return False
+    if _is_marked_override(members[old]) or new in base_methods_called(members[old]):
+        return False
+    return not any(old in inherited_names_read(one, bundled_classes) for one in members.values())
+
+
+def _is_defined(name: str, cls: type) -> bool:
+    return name in vars(cls) and name in own_members(cls)  # the first test is only a shortcut
+
+
 def guesses_of(cls: type) -> list[str]:
     """Return the warnings that `is_own_member` gave when ``cls`` and its bases were defined."""
     return [guess for base in cls.__mro__ for guess in vars(base).get(_GUESSES, ())]

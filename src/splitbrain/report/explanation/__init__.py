@@ -41,6 +41,7 @@ from splitbrain.report.trace_index import LazyEvents
 from splitbrain.scenarios.checks.violation_kinds import HUNG, failures
 from splitbrain.scenarios.runner import repeat_run, run_scenario
 from splitbrain.scenarios.runs.initial_states import initial_states as states_at_start
+from splitbrain.sim.check.override_guesses import describe_former_names
 from splitbrain.sim.programs.refusals import Refusals
 from splitbrain.sim.programs.snapshot_format import MAX_ITEMS
 from splitbrain.sim.trace.replay import with_lasting_watched_logs
@@ -122,6 +123,8 @@ def _explain_failure(
         refusals = run.cluster.get_or_create_shared_state(Refusals)
         if refused := refusals.describe(explanation.time_us):
             notes.append(refused)
+        if former_names := describe_former_names(one.process for one in run.cluster.nodes.values()):
+            notes.append(former_names)
     return msgspec.structs.replace(explanation, notes=tuple(notes))
 
 
