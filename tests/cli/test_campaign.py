@@ -74,9 +74,19 @@ def test_a_passing_campaign_is_short_and_can_be_extended(
     splitbrain: Splitbrain, alone: Splitbrain, tiny: Path, options: tuple[str, ...]
 ) -> None:
     output = alone(tiny.name, "--seeds", "1..2", *options).stdout
-    assert len(output.splitlines()) <= 13 and max(map(len, output.splitlines()[:-1])) <= 100
+    assert len(output.splitlines()) <= 8 and max(map(len, output.splitlines()[:-1])) <= 100
     more = splitbrain(*suggested(output, "more seeds"), "--workers", 1, "--json")
     assert json.loads(more.stdout)["seeds"]["done"] == 20
+
+
+@pytest.mark.slow
+def test_a_pass_leaves_the_assumed_file_to_verbose_but_keeps_its_caveats(alone: Splitbrain) -> None:
+    Path("short.yaml").write_text("{protocol: two-phase-commit, nemesis: auto, checks: auto}")
+    brief = alone("short.yaml", "--num-seeds", 2, "--out", "out")
+    full = alone("short.yaml", "--num-seeds", 2, "--out", "out", "--resume", "--verbose")
+    assert brief.exit_code == 0
+    assert "duration: " in full.stdout and "duration: " not in brief.stdout
+    assert "note: all seeds have the same options" in brief.stdout and "not tried: " in brief.stdout
 
 
 @pytest.mark.slow

@@ -9,6 +9,7 @@ import click
 import pytest
 
 import splitbrain as sb
+from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.report.campaign import report
 from splitbrain.report.campaign_brief import brief_report
 from splitbrain.search.campaign.tally import Tally
@@ -64,15 +65,18 @@ def test_a_kind_of_fault_that_took_effect_is_not_called_untried():
     summary["auto_nemesis"] = {"not_tried": lacking}
     assert "not tried: drift and disk faults" in text_of(summary)
     summary["coverage"] = {**summary["coverage"], "faults": {"clock_drift": {"bit": 1}}}
-    assert "not tried: disk faults; add assumptions max_fsync" in text_of(summary)
-    assert "docs/nemesis.md" in text_of(summary)
+    assert "not tried: disk faults; --verbose" in text_of(summary)
+    summary["auto_nemesis"] |= {"time_scale_us": 1000, "faults": []}
+    summary["coverage"]["faults"]["clock_drift"] |= {"planned": 1, "touched": 1, "seeds_bit": 1}
+    full = "\n".join(report(summary, Path("out")))
+    assert "not tried: disk faults; add assumptions max_fsync (see docs/nemesis.md)" in full
 
 
 def test_a_pass_begins_with_its_verdict_and_leaves_idle_rules_to_the_full_report():
     summary = sb.campaign("one-way-partition", seeds=1).summary
     summary = {**summary, "evaluated": {"mine": {"used": 5, "idle-rule": 0}, "unused": {"a": 0}}}
     lines = [*brief_report(summary, Path("out"))]
-    assert click.unstyle(lines[2]) == "HOLDS: mine, unused"
+    assert click.unstyle(lines[1]) == "HOLDS: mine, unused"
     assert "never evaluated: unused" in text_of(summary)
     full = "\n".join(report(summary, Path("out")))
     for detail in ("idle-rule", "abstract state"):
@@ -124,7 +128,7 @@ def test_the_warnings_of_a_program_share_a_line_below_the_verdict():
         summary = dict(sb.campaign(SMALL | program, seeds=1).summary)
     summary["warnings"] += [{"message": "a doubt about all seeds", "count": 1, "seed": 1}]
     lines = [*brief_report(summary, Path("out"))]
-    (line,) = (line for line in lines[3:] if "complaint" in line)
+    (line,) = (line for line in lines[2:] if "complaint" in line)
     assert "2 warnings" in line and "a doubt about all seeds" in text_of(summary)
     assert "the second complaint" in " ".join(report(summary, Path("out")))
 
@@ -207,5 +211,43 @@ def has_nodes(state):
 def test_event_that_never_occurred_names_its_receiver_only_among_several(handled, shown):
     summary = dict(sb.campaign("one-way-partition", seeds=1).summary)
     gaps = {"handled": {handled: 1}, "never_handled": ["Mine.Admin"]}
+    gaps["own_never_handled"] = ["Mine.Admin"]
     summary["coverage"] = summary["coverage"] | gaps
     assert f"messages, timers and calls that never occurred: {shown} " in text_of(summary)
+
+
+@sb.message
+class Unsent:
+    pass
+
+
+class Listens(RaftServer):
+    @sb.on(Unsent)
+    def receive_unsent(self, ctx, src, message):
+        pass
+
+
+def test_only_the_users_own_events_are_said_to_have_never_occurred():
+    scenario = sb.load(SMALL | {"duration": "500ms"}, protocol=Listens)
+    summary = sb.campaign(scenario, seeds=1).summary
+    assert "never occurred: Unsent " in text_of(summary) and "Admin" not in text_of(summary)
+    assert "Listens.Admin" in " ".join(report(summary, Path("out")))
+
+
+def test_the_checks_of_a_pass_take_one_line():
+    summary = dict(sb.campaign(SMALL, seeds=1).summary)
+    summary["evaluated"] = {f"a-check-with-a-rather-long-name-{n}": {"used": 1} for n in range(5)}
+    _, verdict, activity, *_ = brief_report(summary, Path("out"))
+    assert verdict.endswith("name-1 and 3 more") and activity.startswith("  checked")
+
+
+@pytest.mark.parametrize(("count", "explained_seeds"), [(3, ["seed 7"]), (2, [])])
+def test_after_an_early_report_only_a_more_frequent_kind_is_explained(count, explained_seeds):
+    summary = dict(sb.campaign(SMALL, seeds=1).summary, verdict="violated")
+    summary["failures"] = [
+        {"kind": "late", "count": count, "seeds": [7, 8], "why": "too late", "run": "run 7"},
+        {"kind": "lost", "count": 2, "seeds": [1, 2], "why": "lost", "run": "run 1"},
+    ]
+    lines = brief_report(summary, Path("out"), explained="lost")
+    headings = [line.partition(":")[0] for line in lines if line.startswith("seed ")]
+    assert headings == explained_seeds

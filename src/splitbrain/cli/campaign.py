@@ -133,8 +133,10 @@ def command(
     scenario: changes:MyRaft means fuzz-raft --set protocol=changes:MyRaft.
 
     With `nemesis: auto`, each seed gets faults of its own. By default, seeds 1 to 1,000 run, or 1
-    to 20 with real servers. The report explains the most frequent kind of failure; --verbose
-    explains up to three, and adds the metrics and the coverage.
+    to 20 with real servers. The lowest failing seed is explained as soon as it is known (on stderr
+    with --json), and the campaign goes on. The final report also explains the most frequent kind of
+    failure, if that is another. With --verbose, it explains up to three kinds, and adds the
+    metrics, the coverage and what was assumed.
 
     In the campaign's folder, seeds.jsonl has one line per seed and summary.json the totals. Ctrl-C
     keeps the completed seeds, and --resume continues.
@@ -143,6 +145,7 @@ def command(
     or the nemesis never took effect, 3 if a run raised an error.
     """
     from splitbrain._api.campaigns import open_campaign
+    from splitbrain.cli.early_report import EarlyReport
     from splitbrain.report.assumptions import campaign_assumption_lines
     from splitbrain.report.campaign import report
     from splitbrain.report.campaign_brief import brief_report
@@ -165,7 +168,7 @@ def command(
         if notice := fixed_faults_notice(scenario, campaign.scenario):
             note(notice)
         note_implied_size(campaign.scenario)
-    pool, quiet = pool_of(on, workers), quiet or as_json
+    pool, is_silent = pool_of(on, workers), quiet or as_json
     try:
         path = ctx.with_resource(claim_folder(campaign, out, resume=resume or new is not None))
         is_stored = (path / IDENTITY).is_file()
@@ -173,25 +176,29 @@ def command(
     except BaseException:
         pool.close(kill=True)
         raise
-    if resume and not (is_stored or quiet):
+    if resume and not (is_stored or is_silent):
         note(
             f"nothing to resume, so a new campaign starts in {path}; --resume needs the same "
             "scenario, --set and --out as before"
         )
     stop = Stop(1 if until_failure else stop_after, time_s)
     more: dict[str, Any] = {"chunk": chunk, "seed_s": seed_us / 1e6, "explains": True}
-    if not quiet:
+    if not is_silent:
         more |= {"announce": note, "is_brief": not verbose}
-    ended = run_seeds(campaign, chosen, folder, pool, stop=stop, quiet=quiet, **more)
+    early = EarlyReport(chosen, folder, more["seed_s"], as_json=as_json, quiet=quiet)
+    # If the first failure ends the campaign, the final report is the one that explains it.
+    if stop.failures != 1 and not (quiet and as_json):
+        more["on_progress"] = early.update
+    ended = run_seeds(campaign, chosen, folder, pool, stop=stop, quiet=is_silent, **more)
     summary = folder.finish()
-    assumptions = campaign_assumption_lines(campaign.scenario, summary, is_brief=not verbose)
-    notes = [*client_links(campaign.scenario), *assumptions]
     if ended:
         folder.add_control(summary)
         folder.add_invariant_notes(summary)
         folder.add_explanations(summary, more["seed_s"])
         folder.add_needs(summary, more["seed_s"])
-    brief = brief_report(summary, path, notes, metrics=not no_metrics)
+    assumptions = campaign_assumption_lines(campaign.scenario, summary, is_brief=not verbose)
+    notes = [*client_links(campaign.scenario), *assumptions]
+    brief = brief_report(summary, path, notes, metrics=not no_metrics, explained=early.kind)
     lines = report(summary, path, notes) if verbose else brief
     completion = campaign.scenario.completion
     assumed = completion.to_json() if completion else {}

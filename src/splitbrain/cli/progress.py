@@ -136,6 +136,13 @@ def status(text: str) -> None:
         note(text)
 
 
+def clear_status() -> None:
+    """Erase the status line on a terminal, so that other output can take its place."""
+    if sys.stderr.isatty():
+        status("")
+        click.echo("\r", err=True, nl=False)
+
+
 def end_status() -> None:
     """End the status line, so that further output starts on a new line."""
     if sys.stderr.isatty():

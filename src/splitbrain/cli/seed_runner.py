@@ -52,11 +52,13 @@ def run_seeds(
     stop: Stop,
     quiet: bool,
     advises: bool = True,
+    on_progress: Callable[[], None] = lambda: None,
     **more: Any,
 ) -> bool:
     """Run a campaign's seeds, and return False if interrupted.
 
-    If ``advises`` is true and the campaign stops early, print how to resume it.
+    If ``advises`` is true and the campaign stops early, print how to resume it. ``on_progress``
+    is called after each seed, and periodically in between.
     """
     from splitbrain._api.campaigns import run_on_pool
     from splitbrain.cli.campaign_progress import Progress
@@ -72,11 +74,16 @@ def run_seeds(
         limit_s=stop.after_s,
         quiet=quiet,
     )
+
+    def update(row: dict[str, Any] | None) -> None:
+        on_progress()
+        progress.update(row)
+
     ended = complete = False
     try:
         with _sigterm_as_interrupt():
             complete = run_on_pool(
-                campaign, seeds, folder, pool, stop=stop, progress=progress.update, **more
+                campaign, seeds, folder, pool, stop=stop, progress=update, **more
             )
         ended = True
     except KeyboardInterrupt as error:

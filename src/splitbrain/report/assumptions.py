@@ -30,13 +30,18 @@ def assumption_lines(scenario: Scenario, *, is_brief: bool = False) -> Iterator[
 def campaign_assumption_lines(
     scenario: Scenario, summary: Mapping[str, Any], *, is_brief: bool
 ) -> Iterator[str]:
-    """Yield the `assumption_lines`, without a note for which the summary has a better one."""
+    """Yield the `assumption_lines`, without a note for which the summary has a better one.
+
+    The short report of a pass leaves out the assumed sections, but none of the caveats.
+    """
     completion = scenario.completion
     if completion is not None and "unvaried" in summary:
         from splitbrain.scenarios.completion.transactions import SAME_OPTIONS_NOTE
 
         others = tuple(note for note in completion.notes if note != SAME_OPTIONS_NOTE)
         completion = replace(completion, notes=others)
+    if completion is not None and is_brief and summary["verdict"] == "ok":
+        return _caveat_lines(completion)
     return completion_lines(completion, is_brief=is_brief)
 
 
@@ -44,15 +49,19 @@ def completion_lines(completion: Completion | None, *, is_brief: bool = False) -
     """Yield the guarantees that are not checked, and then what was assumed."""
     if completion is None:
         return
+    yield from _caveat_lines(completion)
+    heading = "assumed:"
+    if completion.written.get("nemesis") == AUTO:
+        heading = "assumed, before `nemesis: auto` fits the duration and the load to each seed:"
+    yield from _section_lines(heading, completion.assumed, is_brief=is_brief)
+
+
+def _caveat_lines(completion: Completion) -> Iterator[str]:
     yield from _omission_lines(completion.omitted)
     if completion.assumed.get("checks") == []:
         yield "  A check that you list yourself, with its `bound` if it has one, is never left out."
     for note in completion.notes:
         yield from _wrapped(f"note: {note}", "")
-    heading = "assumed:"
-    if completion.written.get("nemesis") == AUTO:
-        heading = "assumed, before `nemesis: auto` fits the duration and the load to each seed:"
-    yield from _section_lines(heading, completion.assumed, is_brief=is_brief)
 
 
 def _omission_lines(omitted: Iterable[Omission]) -> Iterator[str]:

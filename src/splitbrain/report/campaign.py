@@ -80,7 +80,7 @@ def _failure_lines(failure: Mapping[str, Any], *, is_explained: bool) -> Iterato
         yield f"  root cause: {failure['decided']}"
 
 
-def not_tried_lines(summary: Mapping[str, Any]) -> Iterator[str]:
+def not_tried_lines(summary: Mapping[str, Any], *, is_brief: bool = False) -> Iterator[str]:
     """Say which faults ``nemesis: auto`` left out of a campaign without failures, if any."""
     # A scenario can list or draw faults of a kind that its nemesis leaves out.
     counts = summary.get("coverage", {}).get("faults", {})
@@ -96,7 +96,10 @@ def not_tried_lines(summary: Mapping[str, Any]) -> Iterator[str]:
             names = ["clock", *(name for name in names if name in ("disk", "reset"))]
         keys = dict.fromkeys(key for assumptions in lacking.values() for key in assumptions)
         what = join_with_and([*dict.fromkeys(names)])
-        yield f"not tried: {what} faults; add assumptions {', '.join(keys)} (see docs/nemesis.md)"
+        advice = f"add assumptions {', '.join(keys)} (see docs/nemesis.md)"
+        if is_brief:
+            advice = "--verbose says how to add them"
+        yield f"not tried: {what} faults; {advice}"
     if summary.get("auto_nemesis", {}).get("no_permanent_crash") and not summary["failures"]:
         yield f"not tried: {NO_PERMANENT_CRASH}"
 

@@ -46,11 +46,17 @@ _FAULT_NOUNS: Mapping[str, tuple[str, ...]] = {
 
 
 def brief_report(
-    summary: Summary, folder: Path, notes: Iterable[str] = (), *, metrics: bool = True
+    summary: Summary,
+    folder: Path,
+    notes: Iterable[str] = (),
+    *,
+    metrics: bool = True,
+    explained: str | None = None,
 ) -> Iterator[str]:
     """Yield the short report for the summary of a campaign stored in ``folder``.
 
     ``metrics`` says whether the campaign collected metrics, as a continuation must too.
+    ``explained`` is the kind of failure that `first_failure_lines` has explained already.
     """
     if not (done := summary["seeds"]["done"]):
         yield f"{summary['scenario']}: no seed was run"
@@ -58,10 +64,13 @@ def brief_report(
     changes = [word for word in shlex.split(summary["command"])[1:] if word != "--set"]
     variant = f" with {', '.join(changes)}" if changes else ""
     yield from wrapped(f"{summary['scenario']}{variant}: {pluralize(done, 'seed')}")
-    yield ""
+    separator = [] if summary["verdict"] == "ok" else [""]  # a pass is too short for paragraphs
+    yield from separator
     if failures := summary["failures"]:
-        yield from _counterexample(failures[0])
-        yield ""
+        main_failure = _most_frequent(failures, explained)
+        if main_failure["kind"] != explained:
+            yield from _counterexample(main_failure)
+            yield ""
         yield from _failure_kinds(failures)
         yield from needs_lines(failures)
     else:
@@ -71,24 +80,55 @@ def brief_report(
     yield from note_lines(summary)
     yield from _warnings(summary)
     if not failures:  # coverage says what a pass is worth, and does not help with a failure
-        yield from first_few([wrapped(gap, "  ") for gap in _gaps(summary)], _MAX_ROWS, "remarks")
+        for untested in _gaps(summary):
+            yield from wrapped(untested, "  ")
     yield from notes
-    yield ""
+    yield from separator
+    if failures:
+        yield _repeat_line(_most_frequent(failures, explained))
     yield from _next_steps(summary, shell.quote(str(folder)), metrics)
+
+
+def first_failure_heading(failure: Summary) -> list[str]:
+    """Return the lines that announce a campaign's first failure, before it is explained."""
+    return wrapped(f"first failure, in seed {failure['seeds'][0]}: {failure['kind']}")
+
+
+def first_failure_lines(failure: Summary) -> Iterator[str]:
+    """Yield the explanation of a campaign's first failure, and the command that repeats it."""
+    yield from _counterexample(failure)
+    yield ""
+    yield _repeat_line(failure)
+
+
+def _most_frequent(failures: Sequence[Summary], explained: str | None) -> Summary:
+    """Return the most frequent kind of failure. In a tie, prefer the one that is ``explained``."""
+    return max(failures, key=lambda failure: (failure["count"], failure["kind"] == explained))
+
+
+def _repeat_line(failure: Summary) -> str:
+    return f"repeat:      {failure['run']}"
 
 
 def _names(names: Sequence[str], limit: int = _MAX_NAMES) -> str:
     return join_first([*map(without_module, names)], limit)
 
 
+def _names_within(names: Sequence[str], room: int) -> str:
+    """List as many names as fit into ``room`` characters, but at least one, and count the rest."""
+    lists = [_names(names, limit) for limit in range(_MAX_NAMES, 0, -1)]
+    return next((text for text in lists if len(text) <= room), lists[-1])
+
+
 def _verdict(summary: Summary) -> Iterator[str]:
     """State the verdict of a campaign without failures, in the words of a run's report."""
     verdict = summary["verdict"]
+    label = VERDICT_LABELS[verdict]
     if verdict == "ok":
-        detail = _names([*summary.get("evaluated", ())]) or "no seed failed"
+        room = WIDTH - len(f"{label}: ")
+        detail = _names_within([*summary.get("evaluated", ())], room) or "no seed failed"
     else:
         detail = summary.get("why", "no seed failed")
-    label = VERDICT_LABELS[verdict]
     first, *rest = wrapped(f"{label}: {detail}")
     yield coloured(verdict, label) + first[len(label) :]
     yield from rest
@@ -177,7 +217,7 @@ def _gaps(summary: Summary) -> Iterator[str]:
     """Yield what the seeds left untested. Rules that did not apply are left to the full report."""
     coverage = summary["coverage"]
     evaluated = summary.get("evaluated", {})
-    yield from not_tried_lines(summary)
+    yield from not_tried_lines(summary, is_brief=True)
     idle_checks = [check for check, rules in evaluated.items() if rules and not any(rules.values())]
     if recovers.NAME in idle_checks:  # unless it is listed, the seeds that pass it do not report it
         idle_checks.remove(recovers.NAME)
@@ -197,15 +237,15 @@ def _gaps(summary: Summary) -> Iterator[str]:
 
 
 def _unseen_events(coverage: Summary) -> list[str]:
-    """Name the events that no handler got, with the receiver's class only if there are several."""
-    unseen: list[str] = coverage["never_handled"]
-    classes = {name.partition(".")[0] for name in (*coverage["handled"], *unseen)}
+    """Name the user's events that never occurred, with their receiver if there are several."""
+    all_unseen = coverage["never_handled"]
+    unseen: list[str] = coverage.get("own_never_handled", all_unseen)  # since 1.1
+    classes = {name.partition(".")[0] for name in (*coverage["handled"], *all_unseen)}
     return unseen if len(classes) > 1 else [name.partition(".")[2] for name in unseen]
 
 
 def _next_steps(summary: Summary, folder: str, metrics: bool) -> Iterator[str]:
     if failures := summary["failures"]:
-        yield f"repeat:      {failures[0]['run']}"
         repeatable = (failure for failure in failures if failure.get("repeats", True))
         if any("explanation" in failure or "shrink" in failure for failure in repeatable):
             yield shell.with_trust(f"minimize:    splitbrain shrink {folder}")

@@ -29,7 +29,7 @@ from splitbrain.search.campaign.explanations import explain_failures
 from splitbrain.search.campaign.invariant_trials import MIN_RUNS, InvariantTrials
 from splitbrain.search.campaign.seed_rows import NOT_RERUN, WORKER_DIED
 from splitbrain.search.campaign.stored_inputs import StoredInputs
-from splitbrain.search.campaign.summary import summarise, summary_warning
+from splitbrain.search.campaign.summary import first_failure_of, summarise, summary_warning
 from splitbrain.search.campaign.tally import FAILING_VERDICTS
 from splitbrain.search.needed_options import needs_of_failures
 from splitbrain.sim.campaign.result_store import Row, Rows, decode_row, encode_row
@@ -142,6 +142,8 @@ class Folder:
         self.deferred: dict[int, None] = {}
         self.kinds: dict[str, int] = {}  # failure kind → count
         self.inspection_plans: dict[int, InspectionPlan] = {}  # by seed; they are not stored
+        # What `explain` has found, by kind and seed, in the form of `explain_failures`.
+        self._explained: dict[tuple[str, int], dict[str, dict[str, Any] | None]] = {}
         self._check(resume)
         self.inputs = StoredInputs(path)
         if not discard_stale:
@@ -235,15 +237,32 @@ class Folder:
             summary["notes"] = [*summary.get("notes", ()), *notes]
             self._write_summary(summary)
 
+    def failure_of(self, seed: int) -> dict[str, Any]:
+        """Return the earliest failure of a failing seed, as an entry of a summary's failures."""
+        return first_failure_of(self.row(seed), self._campaign.command)
+
+    def explain(self, failure: Mapping[str, Any], limit_s: float) -> dict[str, Any] | None:
+        """Explain a result of `failure_of`, and keep the explanation for `add_explanations`."""
+        found = explain_failures(self._campaign.scenario, [failure], limit_s, self.inspection_plans)
+        self._explained[failure["kind"], failure["seeds"][0]] = found
+        return found.get(failure["kind"])
+
     def add_explanations(self, summary: dict[str, Any], limit_s: float) -> None:
         """Give each failure kind in the result of `finish` an ``explanation``, and store it.
 
         This reruns one seed per kind in the calling process, each for at most ``limit_s`` seconds.
         A failure that does not repeat gets ``"repeats": False`` and a warning instead.
         """
-        if found := explain_failures(
-            self._campaign.scenario, summary["failures"], limit_s, self.inspection_plans
-        ):
+        found: dict[str, dict[str, Any] | None] = {}
+        others = []
+        for failure in summary["failures"]:
+            known = self._explained.get((failure["kind"], failure["seeds"][0]))
+            if known is None:
+                others.append(failure)
+            else:
+                found |= known
+        found |= explain_failures(self._campaign.scenario, others, limit_s, self.inspection_plans)
+        if found:
             for failure in summary["failures"]:
                 if (explanation := found.get(failure["kind"])) is not None:
                     failure["explanation"] = explanation

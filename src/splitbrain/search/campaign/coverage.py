@@ -21,7 +21,7 @@ from collections.abc import Callable, Iterable, Sequence
 from enum import Enum
 from functools import cache, lru_cache
 from math import ceil
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain.protocols.clients.session_client import SessionClient
 from splitbrain.protocols.spec import Spec, spec_of
@@ -251,15 +251,7 @@ def _specs(cluster: Cluster) -> dict[Spec, None]:
 
 def declared_coverage(cluster: Cluster, subjects: Sequence[NodeId]) -> dict[str, list[str]]:
     """List all event handlers and node roles that a run could cover, for the coverage report."""
-    outer_specs = dict.fromkeys(node.spec for node in cluster.nodes.values())
-    handlers = {
-        _handler_name(spec.cls, event_type)
-        for spec in _specs(cluster)
-        if not issubclass(spec.cls, SessionClient)  # the simulator's clients are not under test
-        for table in _HANDLER_TABLES
-        if table != "operations" or spec in outer_specs  # nested processes receive no operations
-        for event_type in getattr(spec, table)
-    }
+    handlers = {_handler_name(one.cls, one.event_type) for one in _declared_handlers(cluster)}
     subject_specs = dict.fromkeys(cluster.nodes[name].spec for name in subjects)
     roles = {
         _enum_name(member)
@@ -270,6 +262,38 @@ def declared_coverage(cluster: Cluster, subjects: Sequence[NodeId]) -> dict[str,
         for member in type(default)
     }
     return {"handled": sorted(handlers), "roles": sorted(roles)}
+
+
+def own_handlers(cluster: Cluster) -> list[str]:
+    """List the handlers of `declared_coverage` whose method or event the user has defined."""
+    names = {
+        _handler_name(one.cls, one.event_type)
+        for one in _declared_handlers(cluster)
+        if not (_is_bundled(one.method) and _is_bundled(one.event_type))
+    }
+    return sorted(names)
+
+
+class _Handler(NamedTuple):
+    cls: type
+    event_type: type
+    method: object
+
+
+def _declared_handlers(cluster: Cluster) -> list[_Handler]:
+    outer_specs = dict.fromkeys(node.spec for node in cluster.nodes.values())
+    return [
+        _Handler(spec.cls, event_type, method)
+        for spec in _specs(cluster)
+        if not issubclass(spec.cls, SessionClient)  # the simulator's clients are not under test
+        for table in _HANDLER_TABLES
+        if table != "operations" or spec in outer_specs  # nested processes receive no operations
+        for event_type, method in getattr(spec, table).items()
+    ]
+
+
+def _is_bundled(definition: object) -> bool:
+    return str(getattr(definition, "__module__", "")).startswith("splitbrain.")
 
 
 def _handler_name(cls: type, event_type: type) -> str:

@@ -15,7 +15,7 @@ from splitbrain.scenarios.auto.generator import AutoNemesis, auto_settings
 from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.process.command_executables import describe_executables
 from splitbrain.scenarios.runs.code_digest import code_digest, modules_named
-from splitbrain.search.campaign.coverage import declared_coverage
+from splitbrain.search.campaign.coverage import declared_coverage, own_handlers
 from splitbrain.search.campaign.seed_job import SeedJob
 from splitbrain.sim.faults.nemesis_kinds import AUTO_KINDS
 from splitbrain.sim.validation import FieldError
@@ -60,10 +60,11 @@ class Campaign:
         """The coverage targets: all handlers, roles, and fault kinds available to the nemesis."""
         from splitbrain.scenarios.runner import run_scenario
 
-        found: dict[str, Any] = {"handled": [], "roles": []}
+        found: dict[str, Any] = {"handled": [], "own_handled": [], "roles": []}
 
         def look(cluster: Cluster) -> None:
             found.update(declared_coverage(cluster, self.scenario.nodes))
+            found["own_handled"] = own_handlers(cluster)
             raise _InspectionDone
 
         scenario = self.scenario

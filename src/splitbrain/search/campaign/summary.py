@@ -9,6 +9,7 @@ never evaluated was not tested. ``started_in`` is the path from the campaign's f
 directory in which it was started, and ``auto_nemesis`` has what ``nemesis: auto`` chose. If
 nothing generates faults, ``same_faults`` is the number of listed faults, which every seed had.
 If a subclass passed ``checks: auto``, ``unvaried`` says what else all seeds had in common.
+In ``coverage``, ``own_never_handled`` is the user's own part of ``never_handled``.
 """
 
 from __future__ import annotations
@@ -174,6 +175,12 @@ class _Totals:
 # -- failures -----------------------------------------------------------------------------------
 
 
+def first_failure_of(row: Row, command: Sequence[str]) -> dict[str, Any]:
+    """Describe the earliest failure in a row, as the summary of that seed alone would."""
+    first = {**row["failures"][0], "drawn": row.get("drawn")}
+    return _kind(first["kind"], [row["seed"]], first, 1, command)
+
+
 def _kinds(
     found: Mapping[str, Mapping[str, Any]], runs: int, command: Sequence[str]
 ) -> list[dict[str, Any]]:
@@ -269,6 +276,9 @@ def _coverage(declared: Mapping[str, Sequence[str]], found: _Totals) -> dict[str
         ],
         "handled": _seed_counts(declared["handled"], found.handled),
         "never_handled": [name for name in declared["handled"] if name not in found.handled],
+        "own_never_handled": [
+            name for name in declared["own_handled"] if name not in found.handled
+        ],
         "roles": _seed_counts(declared["roles"], found.roles),
         "roles_never": [name for name in declared["roles"] if name not in found.roles],
         "states": {"distinct": found.states, "growth": _growth(found.new_states)},

@@ -1,0 +1,62 @@
+"""Explains a campaign's first failure while the other seeds are still to run."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from contextlib import suppress
+from typing import TYPE_CHECKING
+
+from splitbrain.cli.common import note, print_report
+from splitbrain.cli.progress import clear_status
+from splitbrain.report.campaign_brief import first_failure_heading, first_failure_lines
+from splitbrain.search.campaign.first_failure import FirstFailure
+
+if TYPE_CHECKING:
+    from splitbrain.search.campaign.campaign_directory import Folder
+
+_GOES_ON = "The campaign goes on. Ctrl-C stops it and keeps the results."
+
+
+class EarlyReport:
+    """Prints the lowest failing seed of a campaign, unless the final report is about to.
+
+    Attributes:
+        kind: The kind of failure whose explanation has been printed, if any.
+    """
+
+    def __init__(
+        self, seeds: Sequence[int], folder: Folder, limit_s: float, *, as_json: bool, quiet: bool
+    ) -> None:
+        self.kind: str | None = None
+        self._folder = folder
+        self._limit_s = limit_s
+        self._as_json = as_json
+        self._quiet = quiet
+        self._first = FirstFailure(seeds, folder)
+        self._is_settled = False
+
+    def update(self) -> None:
+        """Print the report if it has become due. Call this after each row."""
+        if self._is_settled or (seed := self._first.find()) is None:
+            return
+        self._is_settled = True
+        if self._first.last_seed is None or seed >= self._first.last_seed:
+            return
+        failure = self._folder.failure_of(seed)
+        # The explanation takes reruns, which the verdict must not wait for.
+        self._print(first_failure_heading(failure))
+        if explanation := self._folder.explain(failure, self._limit_s):
+            failure["explanation"] = explanation
+        ending = [""] if self._quiet else [_GOES_ON, ""]
+        self._print([*first_failure_lines(failure), *ending])
+        self.kind = failure["kind"]
+
+    def _print(self, lines: Iterable[str]) -> None:
+        # A reader such as `head` may have left, but the campaign's folder is still wanted.
+        with suppress(BrokenPipeError):
+            if self._as_json:
+                note("\n".join(lines))
+                return
+            if not self._quiet:
+                clear_status()
+            print_report(lines)
