@@ -42,7 +42,7 @@ def command(tmp_path, monkeypatch):
         ("run", "--no-trace"),
         ("run", "--no-trace", "--verbose"),
         ("run", "--no-trace", "--num-seeds", "2"),
-        pytest.param(("fuzz", "--num-seeds", "2", "--workers", "1"), marks=pytest.mark.slow),
+        pytest.param(("fuzz", "-v", "--num-seeds", "2", "--workers", "1"), marks=pytest.mark.slow),
         pytest.param(("sweep", "--vary", "seeds=1,2", "--workers", "1"), marks=pytest.mark.slow),
     ],
     ids=" ".join,
@@ -53,6 +53,14 @@ def test_report_shows_what_was_assumed_and_what_is_not_checked(command, words):
     assert result.exit_code == 0, result.output
     assert "not checked: eventually-perfect, because messages are lost" in result.stdout
     assert "  nodes: 5\n" in result.stdout and "strong-completeness: {bound: " in result.stdout
+
+
+@pytest.mark.slow
+def test_short_report_of_a_passing_campaign_shows_only_what_is_not_checked(command):
+    result = command("fuzz", "lossy.yaml", "--num-seeds", "2", "--workers", "1")
+    assert result.exit_code == 0, result.output
+    assert "not checked: eventually-perfect, because messages are lost" in result.stdout
+    assert "  nodes: 5\n" not in result.stdout
 
 
 def test_json_shows_the_sections_that_the_stored_scenario_has(command, tmp_path):
