@@ -8,7 +8,6 @@ from functools import partial
 from importlib import import_module
 from typing import TYPE_CHECKING
 
-from splitbrain.protocols.contract import declaration_of
 from splitbrain.scenarios.checks import (
     contracts,
     convergence,
@@ -16,6 +15,7 @@ from splitbrain.scenarios.checks import (
     recovers,
     training,
 )
+from splitbrain.scenarios.checks.agreement import check_agreement
 from splitbrain.scenarios.checks.broadcast import check_reliable_broadcast, order_checker
 from splitbrain.scenarios.checks.catch_up import OPTIONAL_CATCH_UP, with_catch_up_of_classes
 from splitbrain.scenarios.checks.checker_inputs import stable_from
@@ -390,13 +390,7 @@ BUNDLED_CHECKS: dict[str, Check] = {
             "agreement",
             "all servers decide the same value, which was proposed and accepted by a majority",
             {},
-            lambda run, p: agreement.check_agreement_and_validity(
-                run.settled,
-                run.attached["agreement"],
-                run.cluster.byzantine,
-                {kind for cls in run.scenario.kinds.classes for kind in declaration_of(cls).emits},
-                servers=sum(node not in run.cluster.byzantine for node in run.scenario.nodes),
-            ),
+            check_agreement,
             lambda cluster, p: agreement.AcceptorMonitor(cluster),
             obligations=agreement.OBLIGATIONS,
             contract=contracts.CONSENSUS,

@@ -283,6 +283,10 @@ value). The check then requires two more things:
   them to None. Losing them in a crash is still a violation. The rule does not apply to an acceptor
   whose field ``is_decided`` is true.
 
+If clients invoke the operation ``Propose`` of the bundled Paxos, its result must be the chosen
+value. Only a protocol that is no subclass of ``PaxosServer`` may return None instead. The model
+checker does not compare these results.
+
 With several servers, a pass needs two values to compare: those of two learners, or those of one
 learner and the acceptors. If a node crashes before a step's changes have reached its disk, the
 check treats that step as never having happened.

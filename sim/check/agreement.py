@@ -2,7 +2,8 @@
 
 Source: Lamport, "Paxos Made Simple", 2001, §2.1: only a proposed value may be chosen (validity);
 only a single value is chosen (agreement); a process never learns that a value has been chosen
-unless a majority of the acceptors accepted it in one ballot.
+unless a majority of the acceptors accepted it in one ballot. A client that is told the chosen
+value is a learner too.
 
 Servers must emit ``Proposed(value)`` and either ``Chosen(value, ballot)`` or ``Decided(value,
 round)``. Acceptors are recognized by their fields ``promised`` (or ``ballot``) and ``accepted``
@@ -21,7 +22,7 @@ from splitbrain.sim.check.result import Obligation, Result, Violated
 from splitbrain.sim.check.step_watchers import add_after_step_callback
 
 if TYPE_CHECKING:
-    from splitbrain.sim.cluster import Cluster
+    from splitbrain.sim.cluster import Cluster, OperationRecord
     from splitbrain.sim.cluster.node import Node
 
 
@@ -61,7 +62,12 @@ _ONE_VALUE = Obligation(
     "acceptances compared",
     text="a ballot has one value, and all majorities accept the same value",
 )
-OBLIGATIONS = (_LEARNING, _VALIDITY, _AGREEMENT, _MAJORITY, _PROMISES, _ONE_VALUE)
+_ANSWERS = Obligation(
+    "clients-get-the-chosen-value",
+    "answers to clients",
+    text="a proposal returns the chosen value, and only once that is chosen",
+)
+OBLIGATIONS = (_LEARNING, _VALIDITY, _AGREEMENT, _MAJORITY, _PROMISES, _ONE_VALUE, _ANSWERS)
 """Everything that the check can report."""
 
 _NOT_COMPARED = (
@@ -90,6 +96,14 @@ class _Learning(NamedTuple):
     event: int
 
 
+class Answer(NamedTuple):
+    """The ``value`` that a server reported as chosen, in its reply to a client's ``call``."""
+
+    at_us: int
+    value: Any
+    call: OperationRecord
+
+
 class AcceptorMonitor:
     """Monitors Paxos acceptors, recording the value that each accepts in each ballot.
 
@@ -105,6 +119,7 @@ class AcceptorMonitor:
         self.cluster = cluster
         self.votes: dict[Any, dict[str, Any]] = {}  # ballot → server → value
         self.chosen: dict[Any, Any] = {}  # value → the first ballot in which a majority accepted it
+        self.first_chosen_us: int | None = None
         self._accepted_in: dict[tuple[Any, str], int] = {}  # (ballot, server) → event
         self.broken: Violated | None = None
         self.evidence = Evidence()
@@ -128,6 +143,10 @@ class AcceptorMonitor:
                 add_after_step_callback(node, self.after_step)
         if self.servers:
             cluster.observers.append(self._observe)
+
+    def is_nothing_chosen_by(self, at_us: int) -> bool:
+        """Return whether it is known that no majority had accepted a value by a given time."""
+        return self.servers > 0 and (self.first_chosen_us is None or at_us < self.first_chosen_us)
 
     def _observe(self, now: int, node: str, observation: object) -> None:
         if kind_of(observation) in LEARNED and node not in self._learners:
@@ -232,6 +251,8 @@ class AcceptorMonitor:
             what = f"and {other} accepted different values in ballot {ballot}"
             self._violate(_ONE_VALUE, node, event, what, "accepted", [ballot], other)
         elif len(votes) > self.servers // 2:
+            if not self.chosen:
+                self.first_chosen_us = self.cluster.now
             self.chosen.setdefault(accepted, ballot)
             if len(self.chosen) > 1:
                 both = " and ".join(
@@ -327,6 +348,7 @@ def check_agreement_and_validity(
     *,
     servers: int = 1,
     chosen: Collection[Any] = (),
+    answers: Collection[Answer] = (),
 ) -> Result:
     """Check agreement and validity of the learned values; Unknown if none was learned.
 
@@ -339,6 +361,7 @@ def check_agreement_and_validity(
         servers: The number of non-Byzantine servers. With several, a pass needs a second learner
             or a majority of acceptors to compare the first learner with.
         chosen: The values that majorities accepted, for a caller that has no ``acceptors``.
+        answers: What non-Byzantine servers told their clients.
     """
     records = list(observations)
     evidence = Evidence(_LEARNING, _VALIDITY, _AGREEMENT)
@@ -378,11 +401,14 @@ def check_agreement_and_validity(
         evidence.include(acceptors.broken, acceptors.broken.obligation or _PROMISES)
         return evidence.verdict()
     if first is None:
+        _check_answers(evidence, answers, acceptors, None)
         return evidence.verdict()
     if not reports_proposals:
         needs = "ctx.observe(Proposed(value)), or @sb.contract(emits='Proposed') if it is emitted"
         evidence.undecided(_VALIDITY, f"validity cannot be checked: expected {needs}", needs)
     _check_majority(evidence, acceptors, first)
+    if not isinstance(evidence.verdict(), Violated):  # else a wrong answer is only a consequence
+        _check_answers(evidence, answers, acceptors, first)
     for other in chosen:
         evidence.count(_ONE_VALUE)
         if other not in (first.value, _proposed_value(first.value)):
@@ -408,6 +434,32 @@ def _report_disagreement(evidence: Evidence, first: _Learning, second: _Learning
         fields=["accepted"],
         values=(first.value, second.value),
     )
+
+
+def _check_answers(
+    evidence: Evidence,
+    answers: Collection[Answer],
+    acceptors: AcceptorMonitor | None,
+    first: _Learning | None,
+) -> None:
+    """Check that clients were told the learned value, and not before a majority accepted it."""
+    ordered = sorted(answers, key=lambda answer: answer.at_us)
+    for at_us, value, call in ordered:
+        evidence.count(_ANSWERS)
+        calls = [call]
+        if first is not None and value not in (first.value, _proposed_value(first.value)):
+            conflict = f"{first.node} learned {first.value!r}"
+        elif first is None and value != ordered[0].value:
+            calls.insert(0, ordered[0].call)
+            conflict = f"{ordered[0].call.node} returned {ordered[0].value!r}"
+        elif acceptors is not None and acceptors.is_nothing_chosen_by(at_us):
+            conflict = "no majority had accepted a value yet"
+        else:
+            continue
+        why = f"{call.node} told a client that {value!r} was chosen, but {conflict}"
+        nodes = dict.fromkeys(one.node for one in calls)
+        evidence.violate(_ANSWERS, why, nodes, at_us, operations=calls, values=[value])
+        return
 
 
 def _check_majority(

@@ -147,6 +147,11 @@ class ClusterState:
                 up.append((name, node.process))
         return self._hand_over(up)
 
+    def has_disk_lost(self, node: NodeId, field: str) -> bool:
+        """Return whether a disk fault has ever made a node restart without a synced field."""
+        disk = self._nodes[node].disk
+        return disk is not None and any(field in lost for lost in disk.lost_by_restart)
+
     def local_time(self, node: NodeId) -> int:
         """Return the time on a node's own clock, in µs: what ``ctx.now()`` would return there."""
         self._received = True

@@ -57,7 +57,9 @@ class ConsistencyAnalysis:
         budget: Budget,
         within: int | None = None,
         within_us: int | None = None,
+        has_clock_skew: bool = False,
     ) -> None:
+        self.has_clock_skew = has_clock_skew
         self.history, self.model, self.budget = history, model, budget
         self.event_times_ns = history.event_times_ns if within is None else ()
         self.unit = "us" if self.event_times_ns else history.unit

@@ -4,7 +4,8 @@ Vogels ("Eventually consistent", Comm. ACM 52(1), 2009): if no new updates are m
 eventually all accesses will return the last updated value. A finite history needs a deadline in
 place of "eventually": all reads that start more than ``within`` after the last update must agree.
 For a register, the value they return must also have been written. A counter, set or list must
-reflect every acknowledged update, and no update that was never attempted.
+reflect every acknowledged update, and no update that was never attempted. A register's value, or a
+set's element, must not be one that its own writer replaced much later; see `final_writes`.
 
 Jepsen's ``:time`` is read as nanoseconds. If a history has no times, ``within`` counts events.
 """
@@ -17,19 +18,24 @@ from typing import Any
 
 from splitbrain.sim.check.consistency.analysis import ConsistencyAnalysis
 from splitbrain.sim.check.consistency.final_values import find_wrong_final_value
+from splitbrain.sim.check.consistency.final_writes import find_overwrite, is_never_written, origins
 from splitbrain.sim.check.consistency.registers import THIN_AIR_READ
-from splitbrain.sim.check.consistency_models import MODELS
+from splitbrain.sim.check.consistency_models import MODELS, OVERWRITE_NOTE
 from splitbrain.sim.check.evidence import Evidence, format_trace_value
 from splitbrain.sim.check.linearizable.activity import measure_activity
 from splitbrain.sim.check.linearizable.builtin_models import builtin_model_name
 from splitbrain.sim.check.linearizable.model import Model
 from splitbrain.sim.check.linearizable.search_input import Task
 from splitbrain.sim.check.result import Obligation, Result
-from splitbrain.sim.check.workloads.reporting import Finding, end_time_or_start
+from splitbrain.sim.check.workloads.reporting import Finding, build_finding, end_time_or_start
+from splitbrain.sim.history.operations import Operation, stable_repr
 from splitbrain.sim.units import format_duration
 
 _MAX_LISTED = 3
 _RULE = MODELS["eventual"].rule
+LOST_OVERWRITE = Obligation(
+    "lost-overwrite", text="the final value is not one that its own writer has long since replaced"
+)
 
 
 def check_eventual(analysis: ConsistencyAnalysis) -> Result:
@@ -41,6 +47,8 @@ def check_eventual(analysis: ConsistencyAnalysis) -> Result:
         analysis.unit,
         analysis.event_times_ns,
         analysis.new_evidence("eventual"),
+        has_clock_skew=analysis.has_clock_skew,
+        knows_clients="processes" not in analysis.history.missing,
     )
 
 
@@ -51,6 +59,9 @@ def check_reads_converge(
     unit: str = "us",
     event_times_ns: Sequence[float] = (),
     evidence: Evidence | None = None,
+    *,
+    has_clock_skew: bool = False,
+    knows_clients: bool = True,
 ) -> Result:
     """Check that each object's reads agree once updates have stopped.
 
@@ -73,17 +84,28 @@ def check_reads_converge(
         # The number of the last event that is at most `within` µs after the update.
         return bisect_right(event_times_ns, event_times_ns[last_update] + 1000 * within) - 1
 
+    note = ""
     for key, own in objects.items():
         history = _ObjectHistory(key, own, model, convergence_deadline, after)
         violation = history.check_convergence(evidence)
+        if violation is None and knows_clients:
+            violation = history.check_overwrites(has_clock_skew=has_clock_skew)
         if violation is not None:
             return violation.record(evidence)
+        note = note or history.note
     why = f"all reads that began {after} the last update agree"
-    return evidence.verdict(why, {"objects": len(objects), "reads": evidence[_RULE]})
+    facts: dict[str, object] = {"objects": len(objects), "reads": evidence[_RULE]}
+    if note:
+        facts[OVERWRITE_NOTE] = note
+    return evidence.verdict(why, facts)
 
 
 class _ObjectHistory:
-    """The updates of one object, and its reads that start after the convergence deadline."""
+    """The updates of one object, and its reads that start after the convergence deadline.
+
+    Attributes:
+        note: What `check_overwrites` found, if that is no violation.
+    """
 
     def __init__(
         self,
@@ -93,7 +115,9 @@ class _ObjectHistory:
         deadline: Callable[[int], int],
         after: str,
     ) -> None:
-        self._model, self._long_after = model, after
+        self.note = ""
+        self._model, self._long_after, self._deadline = model, after, deadline
+        self._agreed_reads: list[Task] = []  # one for each call, once they are known to agree
         self._of_key = "" if key is None else f" of {key!r}"
         self._updates = [task for task in tasks if task.call.op not in model.reads]
         self._last = max(
@@ -144,35 +168,41 @@ class _ObjectHistory:
         elif differ:
             why = f"the last reads{self._of_key} differ, {self._long_after} the last update"
             return _describe_reads(_RULE, why, distinct)
-        elif (strange := self._find_thin_air_read()) is not None:
+        elif strange := [t for t in distinct if is_never_written(self._model, self._updates, t)]:
             why = f"the last reads{self._of_key} agree on a value that was never written"
-            return _describe_reads(THIN_AIR_READ, why, [strange])
+            return _describe_reads(THIN_AIR_READ, why, strange[:1])
+        else:
+            self._agreed_reads = distinct
         return None
 
-    def _find_thin_air_read(self) -> Task | None:
-        """Find a read after the convergence deadline that returned a value nobody wrote.
+    def check_overwrites(self, *, has_clock_skew: bool) -> Finding | None:
+        """Check that the reads do not agree on something that its own writer has replaced."""
+        for read in self._agreed_reads:
+            for origin in origins(self._model, self._updates, read):
+                overwrite = find_overwrite(origin, self._deadline)
+                if overwrite is None:
+                    continue
+                source, rival = overwrite.source.operation, overwrite.rival.operation
+                what = (
+                    f"the last reads{self._of_key} reflect {_describe_call(source)} by client "
+                    f"{source.client}, and not its later {_describe_call(rival)}"
+                )
+                if overwrite.certain and not has_clock_skew:
+                    why = f"{what}, which began {self._long_after} the first"
+                    return build_finding(LOST_OVERWRITE, why, source, rival, read.operation)
+                if overwrite.certain:
+                    excuse = "a clock was wrong"
+                elif source.kind == "ok" and rival.kind == "ok":
+                    excuse = f"the second did not begin {self._long_after} the first"
+                else:
+                    excuse = "they were not both acknowledged"
+                self.note = self.note or f"{what}; `eventual` allows that, because {excuse}"
+        return None
 
-        Return None if there is no such read.
-        """
-        if self._model.register is None:
-            return None
-        read, write = self._model.register
-        if any(task.call.op not in (write, "cas", "delete", "append") for task in self._updates):
-            return None
-        if any(task.call.op != write for task in self._updates) and self._model.succeeds is None:
-            return None  # a user's model may define these differently
-        applied = [t for t in self._updates if t.call.op == write or t.result is not False]
-        # Collect the values that a read may return. A cas has the argument (expected, new).
-        values = [task.call.value for task in applied if task.call.op == write]
-        values += [task.call.value[1] for task in applied if task.call.op == "cas"]
-        suffixes = tuple(task.call.value for task in applied if task.call.op == "append")
-        texts = {task.result: None for task in self._reads if isinstance(task.result, str)}
-        values += [text for text in texts if text.endswith(suffixes)]
-        deleted = any(task.call.op == "delete" for task in self._updates)
-        if deleted or all(task.end is None for task in applied):
-            values.append(self._model.initial)
-        strange = (t for t in self._reads if t.call.op == read and t.result not in values)
-        return next(strange, None)
+
+def _describe_call(operation: Operation) -> str:
+    arguments = (part for part in (operation.key, operation.value) if part is not None)
+    return f"{operation.op}({', '.join(map(stable_repr, arguments))})"
 
 
 def _describe_reads(rule: Obligation, why: str, reads: Sequence[Task]) -> Finding:

@@ -129,6 +129,7 @@ def check_history(
             print(result.verdict.why, result.strongest)
     """
     limit, from_file = search_budget(budget), isinstance(history, str | Path)
+    run = None
     if isinstance(history, str | Path):
         with rare_gc():
             history = read_history(
@@ -140,7 +141,8 @@ def check_history(
             "omit them when checking a run or an in-memory history"
         )
     elif not isinstance(history, Iterable):
-        history, model = _history_of_run(history, model)
+        run = history
+        history, model = _history_of_run(run, model)
     else:
         history = as_history(history)
     if initial is not UNSAID and not from_file:
@@ -155,7 +157,7 @@ def check_history(
     if from_file and not (isinstance(model, Model) or keyed or nil == "unread"):
         history = lower_operation_names(history)
     with rare_gc():
-        return _check(history, model, consistency, limit, within)
+        return _check(history, model, consistency, limit, within, run)
 
 
 def _check(
@@ -164,6 +166,7 @@ def _check(
     consistency: str | Sequence[str] | None,
     budget: Budget,
     within: int | str | None,
+    run: RunResult | None = None,
 ) -> HistoryResult:
     required = detect_model_free_workload(history, model)
     if consistency is None:
@@ -190,12 +193,27 @@ def _check(
             f"{', '.join(history.names())}; got {', '.join(others)!r}"
         )
     spec = select_model(history, model)
+    has_clock_skew = False
+    if run is not None:
+        from splitbrain.scenarios.checks import histories, required_results
+
+        has_clock_skew = histories.has_clock_skew(run)
+        if "eventual" not in names:  # it does not compare the results of updates
+            spec = required_results.model_for_run(run, spec)
     if names == ["linearizable"]:
         analysis = analyse_linearizability(history, spec, budget)
         return HistoryResult(history, spec.name, {names[0]: analysis.result}, analysis)
     chosen = None if "all" in names else others
     bound, bound_us = _convergence_bound(within, history)
-    verdicts = check_consistency(history, spec, chosen, budget, within=bound, within_us=bound_us)
+    verdicts = check_consistency(
+        history,
+        spec,
+        chosen,
+        budget,
+        within=bound,
+        within_us=bound_us,
+        has_clock_skew=has_clock_skew,
+    )
     return HistoryResult(history, spec.name, verdicts | results)
 
 

@@ -100,3 +100,10 @@ def test_viewer_verdict_matches_the_run_verdict(name: str, check: str | None):
     ended = [n for n, one in enumerate(data["history"]) if one["outcome"] == "ok"]
     if data["judged"]["verdict"] == "ok":
         assert set(ended) <= set(placed)
+
+
+def test_missing_result_is_shown_as_wrong_only_if_the_run_found_it_so() -> None:
+    history = [*HISTORY, op("c2", "Delete", 300, 310, None)]
+    assert linearization_data(header("linearizable"), history)["verdict"] == "ok"
+    found = linearization_data(header("linearizable"), history, {"linearizable"})
+    assert found["verdict"] == "violated" and found["failures"]

@@ -7,7 +7,7 @@ result is recomputed from the trace, so in-memory and stored runs give the same 
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -16,6 +16,7 @@ from splitbrain.protocols.client import Outcome
 from splitbrain.protocols.values import Map
 from splitbrain.scenarios.checks.histories import SEQUENTIAL_MODELS, model_of
 from splitbrain.scenarios.checks.parse import parse_checks
+from splitbrain.scenarios.checks.required_results import requiring_results
 from splitbrain.scenarios.process.class_loading import without_user_imports
 from splitbrain.scenarios.traffic.parse import parse_traffic
 from splitbrain.sim.check.consistency_models import models_for_history_kind
@@ -37,12 +38,19 @@ DISPLAYED_MODELS = ("linearizable", "sequential", "causal", "eventual")
 """The consistency models whose verdicts the viewer shows."""
 
 
-def linearization_data(header: Mapping[str, Any], operations: Sequence[Mapping[str, Any]]) -> Any:
+def linearization_data(
+    header: Mapping[str, Any],
+    operations: Sequence[Mapping[str, Any]],
+    violated: Container[str] = (),
+) -> Any:
     """Check linearizability and return JSON data, or None if the scenario has no history check.
 
     The result has a ``verdict`` and ``why``; ``orders``, the linearization or longest linearizable
     prefix of each key; ``failures``, one per non-linearizable key; and ``consistency``, the verdict
     of each consistency model. Operations are identified by their index in ``operations``.
+
+    Two rules depend on more than the history: on the servers' machine, and on their clocks. They
+    apply only if their check is among those that the run ``violated``.
     """
     from splitbrain.sim.check.consistency.linearizability import analyse_linearizability
 
@@ -61,9 +69,10 @@ def linearization_data(header: Mapping[str, Any], operations: Sequence[Mapping[s
         history = history_from_records(
             known, model=model.name, describe=traced_call_to_op_key_value
         )
-        found = analyse_linearizability(
-            history, model, Budget(steps=SEARCH_STEPS, explain=EXPLAIN_STEPS), orders=True
-        )
+        budget = Budget(steps=SEARCH_STEPS, explain=EXPLAIN_STEPS)
+        found = analyse_linearizability(history, model, budget, orders=True)
+        if "linearizable" in violated and found.result.verdict == "ok":
+            found = analyse_linearizability(history, requiring_results(model), budget, orders=True)
     except (ModelError, HistoryError) as error:
         nothing: dict[str, Any] = {"orders": [], "failures": [], "consistency": []}
         return {"verdict": "unknown", "why": str(error), **nothing}
@@ -72,17 +81,24 @@ def linearization_data(header: Mapping[str, Any], operations: Sequence[Mapping[s
         "why": found.result.why,
         "orders": list(_orders(found)),
         "failures": [_failure(failure) for failure in found.failures],
-        "consistency": list(_consistency(history, model, found.result)),
+        "consistency": list(_consistency(history, model, found.result, violated)),
     }
 
 
-def _consistency(history: History, model: Model, linearizable: Result) -> Iterator[dict[str, str]]:
+def _consistency(
+    history: History, model: Model, linearizable: Result, violated: Container[str]
+) -> Iterator[dict[str, str]]:
     """Yield the verdict and explanation for each consistency model."""
     budget = Budget(steps=WEAKER_MODEL_STEPS)
     from splitbrain.sim.check.consistency import check_consistency
 
     verdicts = check_consistency(
-        history, model, DISPLAYED_MODELS, budget, linearizable=linearizable
+        history,
+        model,
+        DISPLAYED_MODELS,
+        budget,
+        linearizable=linearizable,
+        has_clock_skew="eventual" not in violated,
     )
     for name, result in verdicts.items():
         why = result.counterexample.explanation if isinstance(result, Violated) else result.why

@@ -253,6 +253,7 @@ class TraceScan:
         record = self._read_record()
         facts, undone_steps = shown_facts(record), record.undone_steps()
         checks = (self.source.result or {}).get("checks", ())
+        violated = {check["check"] for check in checks if "counterexample" in check}
         return {
             "header": self.header,
             "result": self.source.result,
@@ -280,7 +281,7 @@ class TraceScan:
             "faults": collector.faults,
             "flying": self._in_flight.messages(part.first),
             "history": operations,
-            "judged": linearization_data(self.header, operations)
+            "judged": linearization_data(self.header, operations, violated)
             if check_history and whole
             else None,
             "series": self._series.series(facts, part.until_us, part.first, undone_steps),
