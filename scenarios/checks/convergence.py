@@ -7,7 +7,7 @@ is a tombstone whenever that field is set, whatever its value.
 For CRDTs, the value must also include every update that a live replica acknowledged. It may or may
 not include an update whose outcome is unknown, or whose replica has crashed. In the model checker
 and with Byzantine nodes, the history is ignored, so an update that all replicas have lost goes
-unnoticed.
+unnoticed. `crdt_operations` also compares each operation with the states of its replica.
 
 Empty replicas are inconclusive, unless `is_emptied_by_deletes` shows that they must be empty.
 """
@@ -16,6 +16,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.protocols.contract import declaration_of, field_of
@@ -28,7 +29,7 @@ from splitbrain.scenarios.checks.failed_operations import has_succeeded
 from splitbrain.scenarios.checks.rounding import round_up
 from splitbrain.scenarios.checks.spreading import TimerSamples, time_to_spread
 from splitbrain.sim.check.evidence import Evidence
-from splitbrain.sim.check.result import Obligation, Result
+from splitbrain.sim.check.result import Obligation, Ok, Result, Violated
 from splitbrain.sim.check.step_watchers import add_after_step_callback
 from splitbrain.sim.history.operations import stable_repr
 from splitbrain.sim.units import format_duration
@@ -47,7 +48,12 @@ ACKNOWLEDGED_UPDATES = Obligation(
     "final values",
     text="the replicas' final value reflects the updates that were acknowledged to clients",
 )
-OBLIGATIONS = (EQUAL_REPLICAS, ACKNOWLEDGED_UPDATES)
+OPERATIONS = Obligation(
+    "crdt-operations",
+    "operations",
+    text="each operation on a CRDT has the effect and the result that its data type defines",
+)
+OBLIGATIONS = (EQUAL_REPLICAS, ACKNOWLEDGED_UPDATES, OPERATIONS)
 DEFAULT_FIELD = "data"
 # The bundled predicates that take the place of this check where each key is on only some nodes.
 _SHARDED_FIELDS = {"splitbrain.protocols.replication.dynamo:replicas_agree": "copies"}
@@ -101,6 +107,11 @@ def watch_field(cluster: Cluster, p: Mapping[str, Any]) -> None:
     for node in cluster.non_byzantine_nodes.values():
         if hasattr(node.process, field):
             add_after_step_callback(node, compare)
+    if field == DEFAULT_FIELD:
+        # Imported here, because it imports the protocols.
+        from splitbrain.scenarios.checks.crdt_operations import OperationMonitor
+
+        cluster.get_or_create_shared_state(OperationMonitor)
 
 
 def converged(run: RunResult, p: Mapping[str, Any]) -> Result:
@@ -111,8 +122,34 @@ def converged(run: RunResult, p: Mapping[str, Any]) -> Result:
     anti-entropy, the common value must also match the updates that were acknowledged to clients.
     """
     field = str(p["field"])
-    nodes, kinds = run.cluster.nodes, run.scenario.kinds
     evidence = Evidence(EQUAL_REPLICAS)
+    result = _compare_replicas(run, field, evidence)
+    # A Byzantine replica can forge updates.
+    if isinstance(result, Violated) or field != DEFAULT_FIELD or run.cluster.byzantine:
+        return result
+    return _compare_operations(run, evidence, result)
+
+
+def _compare_operations(run: RunResult, evidence: Evidence, so_far: Result) -> Result:
+    """Add the verdict on each operation of a bundled CRDT to that on the final values."""
+    from splitbrain.scenarios.checks.crdt_operations import OperationMonitor  # as above
+
+    monitor = run.cluster.get_or_create_shared_state(OperationMonitor)
+    wrong = monitor.find_wrong_operation(have_converged=isinstance(so_far, Ok))
+    if not monitor.compared:
+        return so_far
+    evidence.count(OPERATIONS, monitor.compared)
+    if wrong is None:
+        return replace(so_far, evaluated=evidence.verdict().evaluated)
+    record, problem, at_us = wrong
+    why = f"{record.node} acknowledged {record.call}, but {problem}"
+    return evidence.violate(
+        OPERATIONS, why, [record.node], at_us, operations=[record], fields=[DEFAULT_FIELD]
+    )
+
+
+def _compare_replicas(run: RunResult, field: str, evidence: Evidence) -> Result:
+    nodes, kinds = run.cluster.nodes, run.scenario.kinds
     with_field = [
         kind for kind in kinds if all(hasattr(nodes[name].process, field) for name in kind.nodes)
     ]
