@@ -52,6 +52,7 @@ from splitbrain.scenarios.checks.rumors import check_delivery
 from splitbrain.scenarios.checks.tolerance import parse_tolerance
 from splitbrain.scenarios.checks.watched_logs import check_watched_logs
 from splitbrain.scenarios.process.class_loading import invariant_of
+from splitbrain.scenarios.runs.failed_admin_operations import is_administrative
 from splitbrain.sim.check import (
     agreement,
     all_reduce,
@@ -80,6 +81,7 @@ if TYPE_CHECKING:
 
 # Every run imports this table, so the large checkers are imported only when they are needed.
 _replicated_log = partial(import_module, "splitbrain.sim.check.replicated_log")
+_admin_answers = partial(import_module, "splitbrain.scenarios.checks.admin_answers")
 _transactions = partial(import_module, "splitbrain.sim.check.transactions.checker")
 _maelstrom = partial(import_module, "splitbrain.scenarios.checks.maelstrom")
 
@@ -97,7 +99,15 @@ def _watch_replicated_log(cluster: Cluster, p: Parameters) -> object:
 
 def _check_replicated_log(run: RunResult, p: Parameters) -> Result:
     safety = run.attached["replicated-log"].result()
+    if safety.verdict != "violated" and any(map(is_administrative, run.history)):
+        violation: Result | None = _admin_answers().find_false_answer(run)
+        if violation is not None:
+            return violation
     return with_catch_up_of_classes(run, safety, p.get("bound_us", 0))
+
+
+def _replicated_log_obligations() -> tuple[Obligation, ...]:
+    return (*_replicated_log().OBLIGATIONS, OPTIONAL_CATCH_UP, _admin_answers().TAKES_EFFECT)
 
 
 def _history_check(
@@ -242,7 +252,7 @@ BUNDLED_CHECKS: dict[str, Check] = {
             {"bound_us": 0, "except": ""},
             _check_replicated_log,
             _watch_replicated_log,
-            obligations=lambda: (*_replicated_log().OBLIGATIONS, OPTIONAL_CATCH_UP),
+            obligations=_replicated_log_obligations,
             parsers={"except": lambda value: _replicated_log().parse_excepted(value)},
         ),
         Check(

@@ -75,6 +75,13 @@ def _parse_change(raw: object) -> Change:
     return _CHANGES[word](node)
 
 
+def initial_configuration(server: CheckQuorum) -> Configuration:
+    """Return the configuration that a server's parameters give it."""
+    if server.voters is not None:
+        return Configuration(server.voters, server.learners)
+    return Configuration(set(server.members) - set(server.learners), server.learners)
+
+
 class Membership(CheckQuorum):
     """Keeps the configuration in step with the log, and changes it on request."""
 
@@ -85,8 +92,7 @@ class Membership(CheckQuorum):
         if self.snapshot is not None:
             base = (self.snapshot.last_index, self.snapshot.configuration)
         else:
-            voters = set(self.members) - set(self.learners) if self.voters is None else self.voters
-            base = (0, Configuration(voters, self.learners))
+            base = (0, initial_configuration(self))
         later = [
             (index, entry.command)
             for index, entry in enumerate(self.log, self.log.first)
