@@ -68,7 +68,7 @@ def parse_refusable(value: object) -> tuple[str, ...]:
     names = value if isinstance(value, list | tuple) else [value]
     if not all(isinstance(name, str) and name.isidentifier() for name in names):
         raise FieldError(value, "a list of types of operation, such as [cas, append]")
-    return tuple(name.lower() for name in names)
+    return tuple(str(name).lower() for name in names)
 
 
 def may_always_refuse(scenario: Scenario, kind: type) -> bool:

@@ -42,7 +42,7 @@ class OverdueProgress(Experiment):
     @classmethod
     def owed_by(cls, run: RunResult) -> Self | None:
         """Return the extension if the check holds although some calls are suspicious."""
-        if is_violated(run) or (NAME, "ok") not in run.checks:
+        if is_violated(run) or dict(run.checks).get(NAME) != "ok":
             return None
         deadlines_us = suspicious_deadlines(run)
         return cls(run, deadlines_us) if deadlines_us else None

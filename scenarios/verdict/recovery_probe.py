@@ -67,6 +67,7 @@ class RecoveryProbe(Experiment):
     Attributes:
         first: The run that the probe extends, or extends a copy of.
         delivered_count: The messages that it had handled before any extension.
+        has_found_violation: Whether the extended run was violated when the probe had ended.
     """
 
     name: ClassVar[Name] = "recovery"
@@ -78,6 +79,7 @@ class RecoveryProbe(Experiment):
     ) -> None:
         self.first = first
         self.delivered_count = first.cluster.delivered_count
+        self.has_found_violation = False
         self._recovery = recovery
         self._owed = owed
         self._checks = first.checks
@@ -140,6 +142,7 @@ class RecoveryProbe(Experiment):
         result = simulator.extend(self.first, self, target)
         result.probe = self
         self._conclude(result, simulator)
+        self.has_found_violation = is_violated(result)
         return result
 
     def _conclude_on_copy(self, simulator: Simulator, target: Target = "bare-copy") -> RunResult:

@@ -90,6 +90,7 @@ class Silence(Experiment):
     Attributes:
         suspects: The calls that are overdue, or whose type was always refused.
         must_succeed: The types for which a refusal is no service.
+        end_us: When the run ended, before any extension in place.
     """
 
     name = "silence"
@@ -97,6 +98,7 @@ class Silence(Experiment):
     doubt = "some calls got no answer, or were always refused"
     suspects: Calls
     must_succeed: set[type]
+    end_us: int
 
     @classmethod
     def owed_by(cls, run: RunResult) -> Self | None:
@@ -116,7 +118,8 @@ class Silence(Experiment):
         if not suspects:
             return None
         # An extension in place would complete the records themselves.
-        return cls([replace(call) for call in suspects], {type(call.call) for call in refused})
+        suspects = [replace(call) for call in suspects]
+        return cls(suspects, {type(call.call) for call in refused}, run.end_us)
 
     def perform(self, run: RunResult, simulator: Simulator) -> Outcome:
         """Make the calls again in longer runs, and record a violation in ``run`` if it is one."""
@@ -259,7 +262,7 @@ class Silence(Experiment):
         nodes = dict.fromkeys(call.node for call in calls)
         witnesses = [one for one in self.suspects if type(one.call) in kinds and one.node in nodes]
         return Evidence().violate(
-            recovers.RECOVERS, why, nodes, run.end_us, operations=witnesses[:1], summary=why
+            recovers.RECOVERS, why, nodes, self.end_us, operations=witnesses[:1], summary=why
         )
 
 

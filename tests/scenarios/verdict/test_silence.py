@@ -15,7 +15,7 @@ from splitbrain.protocols.commit.two_phase import TwoPhaseCommit
 from splitbrain.protocols.dissemination.rumor import RumorMongering
 from splitbrain.protocols.ordering.ricart_agrawala import RicartAgrawala
 from splitbrain.protocols.replication.convergent import Convergent
-from splitbrain.scenarios.runner import run_scenario
+from splitbrain.scenarios.runner import repeat_run, run_scenario
 from tests.verdicts.experiment_cases import HANGING_STORE, MUTE_RUMOR
 
 pytestmark = pytest.mark.moderate
@@ -130,16 +130,25 @@ def test_call_that_is_never_answered_is_repeated():
     assert run(replicas(LosesCalls, parameters={"lost": ["a2"]})).verdict == "violated"
 
 
+STARVED_CLIENT = {
+    "protocol": {"master": "chain-master", "server": f"{__name__}:ChainWithoutC1"},
+    "parameters": {"server": {"resend": "1s"}},
+    "nodes": {"master": ["m"], "server": ["s1"]},
+    "traffic": {"clients": 2, "think": "200ms", "keys": 1},
+    "checks": ["linearizable"],
+    "duration": "2s",
+}
+
+
 def test_client_that_is_never_answered_is_silence_among_several_kinds_of_node():
-    scenario = {
-        "protocol": {"master": "chain-master", "server": f"{__name__}:ChainWithoutC1"},
-        "parameters": {"server": {"resend": "1s"}},
-        "nodes": {"master": ["m"], "server": ["s1"]},
-        "traffic": {"clients": 2, "think": "200ms", "keys": 1},
-        "checks": ["linearizable"],
-        "duration": "2s",
-    }
-    assert re.search("ChainWithoutC1 gives no answer to .* at c1,", run(scenario).verdict.why)
+    assert re.search("ChainWithoutC1 gives no answer to .* at c1,", run(STARVED_CLIENT).verdict.why)
+
+
+def test_run_that_was_extended_for_its_recovery_is_still_silent_when_repeated():
+    scenario = sb.load(STARVED_CLIENT, faults=[{"at": "1950ms", "for": "40ms", "pause": "s1"}])
+    failed = run_scenario(scenario, 1, trace=False, probing="in-place")
+    assert failed.probe is not None and "gives no answer" in failed.verdict.why
+    assert repeat_run(failed, trace=False).verdict.why == failed.verdict.why
 
 
 def test_calls_that_crash_with_their_coordinator_owe_no_experiment():
