@@ -198,6 +198,13 @@ def test_run_that_cannot_be_extended_holds_with_a_caveat():
     assert any("some calls got no answer" in caveat.text for caveat in result.caveats)
 
 
+@pytest.mark.slow
+def test_silence_is_shrunk():
+    pause = {"at": "1s", "for": "100ms", "pause": "n2"}
+    failed = run(replicas(LosesCalls, parameters={"lost": ["a2"]}, faults=[pause]))
+    assert not sb.shrink(failed, runs=4).raw.get("faults")
+
+
 def test_switching_recovers_off_allows_silence():
     assert run(MUTE_RUMOR, checks=["auto", {"recovers": {"bound": "off"}}]).passed
 

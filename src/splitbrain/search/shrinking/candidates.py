@@ -30,6 +30,7 @@ from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.code_digest import code_digest, modules_named
 from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.scenarios.verdict import Conclusion
 from splitbrain.scenarios.verdict.simulator import Probing
 from splitbrain.search.cache_file import append_row, check_cache_file, recover_rows
 from splitbrain.sim.check.evidence import combine_results
@@ -265,7 +266,9 @@ class CandidateRunner:
         if is_in_time and recovers.listed_bound_us(scenario) is None:
             return False
         run = self.run_of(case)
-        return run is None or run.probe is not None
+        if run is None or run.probe is not None:
+            return True
+        return Conclusion.of(run).outcomes["silence"].status == "performed"
 
     @cached_property
     def is_liveness_failure(self) -> bool:
