@@ -1,0 +1,43 @@
+# For each broken class, the override that holds its bug. Where the bug is spread over several
+# overrides, any of them is right, and the first is the one that would have to be corrected.
+#
+# These are model-labelled: a language model read the classes, before the benchmark first ran.
+
+CommitsOnAllReplicas: [advance_commit_index]
+WaitsForPreVoteResult: [start_pre_vote]
+RejoinsPassively: [on_start]
+AdmitsOneWritePerClient: [apply_request, propose_request]
+ConfirmsReadsByRepliesOnly: [confirmed_heartbeat_round]
+RemembersActiveFollowers: [check_quorum]
+NeverRewindsSnapshot: [receive_snapshot_reply]
+DropsStaleAppends: [reject_stale_term]
+IgnoresHintsBelowCommitIndex: [decrement_next_index]
+InsistsOnPreferredLeader: [on_transfer_timeout, on_heartbeat_timeout]
+UnlocksOnlyOnCommit: [apply_outcome]
+LimitsInquiries: [on_decision_timeout]
+RetriesPrepareForever: [on_vote_timeout]
+SkipsSuspectedPeers: [disseminate_heartbeat]
+MonitorsFromFirstHeartbeat: [update_suspicion]
+
+DropsPreVotesOfOlderTerms: [receive_request_pre_vote, receive_pre_vote_reply]
+LearnsNoTermFromPreVotes: [receive_pre_vote_reply]
+AcknowledgesWholeLog: [receive_append_entries]
+VotesWithTermOfEmptyLog: [is_up_to_date]
+KeepsLogUnderSnapshot: [install_snapshot]
+VotesRightAfterRestart: [on_start]
+SharesReadIndexInBatch: [queue_read, answer_read_or_send_read_index]
+LearnersNeverVote: [receive_request_pre_vote, receive_request_vote]
+LearnersSatisfyCheckQuorum: [check_quorum]
+LeavesJointOnElection: [become_leader]
+RemovedLeaderStays: [on_configuration_committed]
+TransferFlagOutlivesTerm: [step_down, propose_request]
+TakesUndecidedForAborted: [answer_inquiry_as_coordinator]
+TimeoutRacesWithCommit: [roll_back, on_vote_timeout]
+ReportsAbortWithoutRecord: [answer_inquiry_as_participant]
+CollapsesAbortRecords: [apply_outcome]
+RestartsTimeoutsOnChange: [restart_timeouts]
+ComparesSequenceOnly: [receive_heartbeat]
+OrdersHeartbeatsByClock: [disseminate_heartbeat]
+TellsEachPartnerOnce: [contact_partners, answer_pull]
+
+Careless: [advance_commit_index]
