@@ -70,7 +70,7 @@ class InstrumentedContext(SimContext):
     __slots__ = (
         *("_callbacks", "_changed", "_changes", "_compare", "_durable", "_effects", "_first_fsync"),
         *("_held", "_last", "_number", "_outbox", "_recorder", "_shown", "_steps"),
-        *("_values", "_writes", "deliver", "escapes", "listener"),
+        *("_values", "_writes", "deliver", "dispatch", "escapes", "listener"),
     )
 
     def __init__(self, node: Node, recorder: Recorder | None = None) -> None:
@@ -79,6 +79,8 @@ class InstrumentedContext(SimContext):
         self.escapes: list[tuple[int, Any]] = []
         # Told of the events that may trigger a fault; see `notify_fault_triggers`.
         self.listener: Callable[[Node, str, object], None] | None = None
+        # Calls the handler in `run`. A rerun that explains a failure may put itself in between.
+        self.dispatch: Callable[[Any, Event, InstrumentedContext], None] = dispatch
         self._outbox = Outbox(node)
         self.deliver = self.handle_message  # looked up once, not for every message
         self._durable = frozenset(durable_state(node.process))
@@ -262,7 +264,7 @@ class InstrumentedContext(SimContext):
         try:
             if self.listener is not None and type(event) is Receive:
                 self.notify_fault_triggers("receives", event.message)
-            dispatch(process, event, self)
+            self.dispatch(process, event, self)
             if node.spec.inner or not node.spec.is_attribute_count_as_declared(process):
                 check_attributes_declared(process)
             if holds_output or recorder is None:

@@ -47,6 +47,14 @@ def truncate(text: str, max_length: int, ellipsis: str = "…") -> str:
     return text if len(text) <= max_length else text[: max_length - len(ellipsis)] + ellipsis
 
 
+def shorten(text: str, max_length: int) -> str:
+    """Truncate ``text`` between two words, unless that would lose more than half of the room."""
+    if len(text) <= max_length:
+        return text
+    end = max(text.rfind(separator, max_length // 2, max_length - 1) for separator in " ([")
+    return truncate(text, max_length) if end < 0 else text[: end + 1] + "…"
+
+
 def printable_path(path: object) -> str:
     """Format a path with "?" in place of each unprintable character."""
     return "".join(c if c.isprintable() else "?" for c in str(path))

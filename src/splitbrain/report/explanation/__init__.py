@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager, redirect_stderr, redirect_stdout, suppress
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar
 
 import msgspec
 
@@ -24,6 +24,8 @@ from splitbrain.report.explanation.causes import ignored_messages, with_causes
 from splitbrain.report.explanation.chain import Chain
 from splitbrain.report.explanation.changed_defaults import describe_changed_defaults
 from splitbrain.report.explanation.clocks import describe_clocks
+from splitbrain.report.explanation.departures.search import Finding, find_departure, subclasses_in
+from splitbrain.report.explanation.departures.wording import describe_departure
 from splitbrain.report.explanation.exceptions import events_with_failed_step, with_exception
 from splitbrain.report.explanation.locations import program_steps, with_locations
 from splitbrain.report.explanation.model import Explanation
@@ -52,6 +54,7 @@ if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
     from splitbrain.sim.check.result import Violated
 
+T = TypeVar("T")
 _MAX_RERUN_MESSAGES = 1_000_000  # a longer run was probably left unrecorded to save memory
 _MAX_SHORTENED = 3
 _NOT_REPEATED = "The failure does not repeat when its seed runs again, so no steps are known"
@@ -67,7 +70,8 @@ def explain(
     """Explain a run's earliest failure, or the one of ``kind``; return None if there is none.
 
     If ``rerun`` allows it, a run without a trace is repeated with one. With ``try_faults`` as well,
-    the run is repeated with fewer faults, to find those that it needs. The result is cached.
+    the run is repeated with fewer faults, to find those that it needs, and with the bundled class
+    beside a subclass, to find where that departs from it. The result is cached.
     """
     matching = [(name, result) for name, result in failures(run) if kind in (None, name)]
     if not matching:
@@ -79,7 +83,8 @@ def explain(
         compute = partial(_or_else, from_trace, _verdict_only(run, kind, violation))
     else:
         # An explanation that was made without trials must not answer a later call that wants them.
-        try_faults = try_faults and bool(run.usage) and not run.nondeterminism
+        has_trials = bool(run.usage or subclasses_in(run))
+        try_faults = try_faults and has_trials and not run.nondeterminism
         cache_key = (Explanation, kind, try_faults)
         compute = partial(_explain_failure, run, kind, violation, rerun, try_faults)
     if cache_key not in run.known:
@@ -135,9 +140,11 @@ def explained_program_steps(run: RunResult, kind: str) -> list[int]:
     return program_steps(run, [events[step.event] for step in explanation.steps])
 
 
-def _explain_with_app_state(run: RunResult, witness: Witness, events: LazyEvents) -> Explanation:
+def _explain_with_app_state(
+    run: RunResult, witness: Witness, events: LazyEvents, finding: Finding | None = None
+) -> Explanation:
     witness, events, initial_states = with_app_state(run, witness, events, states_at_start(run))
-    return explain_witness(witness, events, initial_states)
+    return explain_witness(witness, events, initial_states, finding)
 
 
 def _witness_and_events(run: RunResult, kind: str) -> tuple[Witness, LazyEvents]:
@@ -158,7 +165,10 @@ def _explain_recorded(run: RunResult, kind: str, rerun: bool, try_faults: bool) 
         run_variant = partial(_rerun, run, kind, trace=False)
         if defaults := describe_changed_defaults(run, witness, run_variant):
             witness = replace(witness, notes=(*witness.notes, defaults))
-    explanation = _explain_with_app_state(run, witness, events)
+    finding = None
+    if rerun and try_faults and events and run.error is None and subclasses_in(run):
+        finding = _quietly(run, kind, partial(find_departure, run, witness, events))
+    explanation = _explain_with_app_state(run, witness, events, finding)
 
     repeat = None
     # An exception's stack already names its line, and raising must not run the code again.
@@ -248,7 +258,16 @@ def _needs_clock_errors(run: RunResult, kind: str) -> bool:
 
 
 def _rerun(run: RunResult, kind: str, scenario: Scenario, **options: Any) -> RunResult | None:
-    """Run a scenario with the seed of ``run``, unless that is too costly or fails.
+    """Run a scenario with the seed of ``run``, unless that is too costly or fails."""
+    if scenario is run.scenario:  # an exact repetition; callers pass a copy to avoid that
+        return _quietly(run, kind, partial(repeat_run, run, **options))
+    bare = replace(scenario, metrics=())
+    simulate = partial(run_scenario, bare, run.seed, raises=False, supposes=False, **options)
+    return _quietly(run, kind, simulate)
+
+
+def _quietly(run: RunResult, kind: str, simulate: Callable[[], T]) -> T | None:
+    """Call a function that repeats ``run``. Return None if that is too costly, or if it fails.
 
     What it prints is discarded. Logging stays enabled, because a program's log is part of its run.
     """
@@ -263,10 +282,7 @@ def _rerun(run: RunResult, kind: str, scenario: Scenario, **options: Any) -> Run
             redirect_stderr(nowhere),
             slow_run_notice.rerunning(),
         ):
-            if scenario is run.scenario:  # an exact repetition; callers pass a copy to avoid that
-                return repeat_run(run, **options)
-            bare = replace(scenario, metrics=())
-            return run_scenario(bare, run.seed, raises=False, supposes=False, **options)
+            return simulate()
     except (KeyboardInterrupt, TimeUp):
         raise
     except BaseException:
@@ -275,7 +291,10 @@ def _rerun(run: RunResult, kind: str, scenario: Scenario, **options: Any) -> Run
 
 
 def explain_witness(
-    witness: Witness, events: LazyEvents, initial_states: Mapping[str, Any]
+    witness: Witness,
+    events: LazyEvents,
+    initial_states: Mapping[str, Any],
+    finding: Finding | None = None,
 ) -> Explanation:
     """Select the steps that explain a witness. They have no locations yet."""
     explanation = Explanation(
@@ -290,7 +309,8 @@ def explain_witness(
     )
     if not events:
         return msgspec.structs.replace(explanation, notes=(*witness.notes, _NO_TRACE))
-    return _or_else(partial(_with_steps, explanation, witness, events, initial_states), explanation)
+    with_steps = partial(_with_steps, explanation, witness, events, initial_states, finding)
+    return _or_else(with_steps, explanation)
 
 
 def _with_steps(
@@ -298,17 +318,23 @@ def _with_steps(
     witness: Witness,
     events: LazyEvents,
     initial_states: Mapping[str, Any],
+    finding: Finding | None,
 ) -> Explanation:
     initial_states = with_lasting_watched_logs(initial_states)
     candidates = Candidates(witness, events, initial_states)
     chain = Chain(candidates)
-    chosen = select_steps(candidates, chain)
+    departure = None
+    if finding is not None:
+        with suppress(Exception):  # the bundled class may have made a value that has no text
+            departure = describe_departure(finding, witness, candidates.subject)
+    chosen = select_steps(candidates, chain, departure.event if departure else None)
     changes, state = replay_steps(candidates, chosen, initial_states)
     faults, unlisted_count = _describe_faults(candidates, chosen)
     writer = StepWriter(candidates, chain, changes)
     steps = without_repeated_drops(writer.step(event_id) for event_id in chosen)
 
-    notes = [*describe_stopped_timers(candidates, initial_states), *explanation.notes]
+    stopped_timers = () if departure else describe_stopped_timers(candidates, initial_states)
+    notes = [*stopped_timers, *explanation.notes]
     changed = (change for event_id in chosen for change in changes[event_id])
     if shortened := dict.fromkeys(change.shortened for change in changed if change.shortened):
         names = join_first([*shortened], _MAX_SHORTENED)
@@ -326,6 +352,7 @@ def _with_steps(
         notes=tuple(notes),
         needless_faults=len(witness.trials.needless),
         is_missed_deadline=witness.liveness,
+        departure=departure,
     )
 
 

@@ -7,7 +7,7 @@ import textwrap
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
-from splitbrain._runtime.text import join_nodes, truncate
+from splitbrain._runtime.text import join_nodes, shorten, truncate
 from splitbrain.report.explanation.model import Effect, Explanation, Step
 from splitbrain.report.number_format import NOTHING, format_timestamp
 from splitbrain.report.sanitize import one_line
@@ -125,10 +125,12 @@ def brief_lines(explanation: Explanation, faults: bool) -> Iterator[str]:
 
 def _step_lines(explanation: Explanation) -> Iterator[str]:
     failing = _failing_step(explanation)
-    rows = _lay_out(_group_repeats(explanation.steps, failing), failing)
+    departed = next((step for step in explanation.steps if explanation.remarks_on(step)), None)
+    rows = _lay_out(_group_repeats(explanation.steps, failing, departed), failing, departed)
     # Only a few rows may take a second line. Restarts, and steps that matter for an output or an
     # observation, take precedence, and then the latest.
-    cramped = [row for row in rows if row.step is not failing and row.lacks_essentials()]
+    unmarked = [row for row in rows if row.step not in (failing, departed)]
+    cramped = [row for row in unmarked if row.lacks_essentials()]
     # `main` is an index if it points to an output or an observation, and a name for a field.
     cramped.sort(key=lambda row: row.step.kind == "start" or isinstance(row.step.main, int))
     continued = cramped[-_MAX_CONTINUED:]
@@ -137,6 +139,7 @@ def _step_lines(explanation: Explanation) -> Iterator[str]:
             yield from row.whole_lines()
         else:
             yield from row.lines(is_continued=row in continued)
+        yield from row.lines_below(explanation.remarks_on(row.step))
 
 
 def _failing_step(explanation: Explanation) -> Step | None:
@@ -149,17 +152,20 @@ def _failing_step(explanation: Explanation) -> Step | None:
     return max(suspects, key=lambda step: (step.time_us, step.witness, step.event), default=None)
 
 
-def _group_repeats(steps: Sequence[Step], failing: Step | None) -> list[list[Step]]:
+def _group_repeats(
+    steps: Sequence[Step], failing: Step | None, departed: Step | None
+) -> list[list[Step]]:
     groups: list[list[Step]] = []
     for step in steps:
-        if groups and step is not failing and _repeats(groups[-1], step):
+        may_join = groups and step not in (failing, departed) and groups[-1][-1] is not departed
+        if may_join and _repeats(groups[-1], step):
             groups[-1].append(step)
         else:
             groups.append([step])
     return groups
 
 
-def _lay_out(groups: list[list[Step]], failing: Step | None) -> list[_Row]:
+def _lay_out(groups: list[list[Step]], failing: Step | None, departed: Step | None) -> list[_Row]:
     """Make a row for each group of steps, with their times and nodes in aligned columns."""
     steps = [_representative(group) for group in groups]
     times = [format_timestamp(step.time_us) for step in steps]
@@ -171,9 +177,11 @@ def _lay_out(groups: list[list[Step]], failing: Step | None) -> list[_Row]:
         groups, times, nodes, _name_their_files(steps, failing), strict=True
     ):
         step = _representative(group)
-        marker = ">" if step is failing else " "
+        marker = "*" if step is departed else " "
+        if step is failing:
+            marker = ">"
         prefix = f"{marker} {time:>{time_width}}  {node:{node_width}}  "
-        rows.append(_Row(step, group, prefix, names_file))
+        rows.append(_Row(step, group, prefix, names_file or step is departed))
     return rows
 
 
@@ -238,6 +246,12 @@ class _Row:
             lines = _split(_join(parts), first_room, room)
         yield from self._with_location([lines[0], *(indent + line for line in lines[1:])])
 
+    def lines_below(self, remarks: Iterable[str]) -> Iterator[str]:
+        """Yield a line for each remark on the step. Their last parts matter least."""
+        indent = " " * len(self._prefix)
+        for remark in remarks:
+            yield indent + shorten(one_line(remark), WIDTH - len(indent))
+
     def lacks_essentials(self) -> bool:
         """Return whether one line omits a link of the chain, or the values in it."""
         return not self._has_essentials(self._single_line)
@@ -296,7 +310,7 @@ class _Row:
         if not self.step.action_parts or action != self._action[_BARE_LABEL_RANK]:
             return action
         spare = self._room - len(action)
-        label = truncate(self._labels.flat, len(self._labels.bare) + spare)
+        label = shorten(self._labels.flat, len(self._labels.bare) + spare)
         return _group_action(self.step, self._group, label)
 
     def _with_location(self, texts: list[str]) -> list[str]:
@@ -389,7 +403,7 @@ def _rank_forms(effect: Effect, *, is_minor: bool) -> Forms:
     forms = [one_line(form) for form in effect.forms]
     if effect.kind == "text":
         # It has no shorter forms. Cut it at ever greater widths, with ranks from 2 to 4.
-        return {2 + level / 4: truncate(forms[0], _LABEL_WIDTH + 8 * level) for level in range(9)}
+        return {2 + level / 4: shorten(forms[0], _LABEL_WIDTH + 8 * level) for level in range(9)}
     ranks = list(_RANKS[effect.kind])
     if effect.essential:
         ranks[0] = _ESSENTIAL_RANK
@@ -419,8 +433,8 @@ def _fit(parts: Sequence[Forms], room: int, *, is_filling: bool = False) -> str:
     spare = room - len(_join(chosen))
     if is_filling and too_long and spare >= _LABEL_WIDTH:
         index, form = too_long[0]
-        chosen[index] = truncate(form, len(chosen[index]) + spare)
-    return truncate(_join(chosen), room)
+        chosen[index] = shorten(form, len(chosen[index]) + spare)
+    return shorten(_join(chosen), room)
 
 
 def _join(texts: Iterable[str]) -> str:
@@ -432,7 +446,7 @@ def _fill(effects: Sequence[Forms], room: int) -> str:
     if text := _fit(effects, room, is_filling=True):
         return text
     first_forms = effects[0]
-    return truncate(first_forms[min(first_forms)], room)
+    return shorten(first_forms[min(first_forms)], room)
 
 
 def _wrap_parts(parts: Sequence[str], first_room: int, room: int) -> list[str]:

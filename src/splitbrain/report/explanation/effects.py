@@ -11,11 +11,11 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from splitbrain._runtime.text import join_nodes, truncate
+from splitbrain._runtime.text import join_nodes, shorten
 from splitbrain.report.explanation.candidates import Candidates
 from splitbrain.report.explanation.chain import Chain
 from splitbrain.report.explanation.changes import Change, describe_change, describe_removal
-from splitbrain.report.explanation.facts import is_shutdown, own_type, payload, root_field
+from splitbrain.report.explanation.facts import is_idle, is_shutdown, own_type, payload, root_field
 from splitbrain.report.explanation.line_formatter import Item, LineFormatter, Listing
 from splitbrain.report.explanation.model import Effect
 from splitbrain.report.explanation.values import (
@@ -93,8 +93,9 @@ class EffectWriter:
     def describe_step(self) -> Iterator[Effect]:
         """Yield the effects of a message, a timer, an operation or a start."""
         step = self._step
-        is_idle = not (step.event.get("delta") or step.event.get("effects") or step.kind == "start")
-        if is_idle and step.node not in self._candidates.hidden:  # a program has unseen state
+        if (
+            is_idle(step.event) and step.node not in self._candidates.hidden
+        ):  # a program has unseen state
             yield Effect("outcome", ("no effect",))
 
         changes = self._shown_changes()
@@ -430,7 +431,7 @@ def _state_effect(listing: Listing, omitted: str = "") -> Effect:
 
 def _list_effect(verb: str, listing: Listing) -> Effect:
     whole = Phrase.join([verb, Phrase.join(listing.items, ", "), listing.more])
-    return Effect("list", (truncate(whole.bare, _SHORT_LIST_WIDTH), *whole))
+    return Effect("list", (shorten(whole.bare, _SHORT_LIST_WIDTH), *whole))
 
 
 def _loss_effect(listing: Listing) -> Effect:

@@ -196,6 +196,12 @@ def own_type(value: Any) -> str:
     return name if name in _OWN_KEYS and value.keys() == _OWN_KEYS[name] else ""
 
 
+def is_idle(event: Event) -> bool:
+    """Return whether an event is a step that has changed nothing, and has no effects."""
+    is_handled = event["kind"] in ("message", "timer", "operation")
+    return is_handled and not (event.get("delta") or event.get("effects"))
+
+
 def is_shutdown(event: Event) -> bool:
     """Return whether a step is the one in which a program's host prepares for a crash."""
     return own_type(event.get("value")) == "Shutdown"

@@ -33,7 +33,8 @@ def explanation_html(found: Explanation) -> str:
         ("event", "time", "node", "step", "handler"): [
             [
                 *(f"#{step.event}", format_timestamp(step.time_us), ", ".join(step.nodes[:1])),
-                *(step.text, str(step.location or "")),
+                ". ".join([step.text, *found.remarks_on(step)]),
+                str(step.location or ""),
             ]
             for step in found.steps
         ],

@@ -69,18 +69,21 @@ def with_locations(
     """
     shown = [events[step.event] for step in explanation.steps]
     locations = locate_steps(run, shown)
+    departure = explanation.departure
     if repeat is not None:
-        traced = _trace_class_steps(run, shown, repeat)
+        traced = _trace_class_steps(run, shown, repeat, guesses=departure is None)
         for step in explanation.steps:
             lines_by_effect = traced.get(step.event, {})
             if line := lines_by_effect.get(step.main):
                 locations[step.event] = Location(*line)
+    if departure is not None:
+        locations[departure.event] = departure.location
     steps = tuple(replace(step, location=locations.get(step.event)) for step in explanation.steps)
     return replace(explanation, steps=steps)
 
 
 def _trace_class_steps(
-    run: RunResult, events: Sequence[Event], repeat: Callable[..., RunResult | None]
+    run: RunResult, events: Sequence[Event], repeat: Callable[..., RunResult | None], guesses: bool
 ) -> dict[int, Lines]:
     """Repeat a run to find the lines of the events that process classes handled, by event id."""
     node_by_step = {
@@ -91,7 +94,7 @@ def _trace_class_steps(
     if not node_by_step:
         return {}
     nodes = sorted(set(node_by_step.values()))
-    again = repeat(prepare=partial(trace_steps, node_by_step, nodes))
+    again = repeat(prepare=partial(trace_steps, node_by_step, nodes, guesses=guesses))
     if again is None or again.digest != run.digest:
         return {}
     return again.cluster.get_or_create_shared_state(StepLines).by_step

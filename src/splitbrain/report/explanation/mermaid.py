@@ -59,14 +59,18 @@ def _participants(explanation: Explanation) -> list[str]:
 
 def _timeline(explanation: Explanation, ids: dict[str, str]) -> list[str]:
     """Return the statements for the steps and the operations, in order of time."""
-    timed = [(step.time_us, line) for step in explanation.steps for line in _step(step, ids)]
+    timed = [
+        (step.time_us, line)
+        for step in explanation.steps
+        for line in _step(step, explanation.remarks_on(step), ids)
+    ]
     timed += [(op.end_us or op.start_us, _operation(op, ids)) for op in explanation.operations]
     return [line for _, line in sorted(timed, key=itemgetter(0))]
 
 
-def _step(step: Step, ids: dict[str, str]) -> Iterator[str]:
+def _step(step: Step, remarks: list[str], ids: dict[str, str]) -> Iterator[str]:
     time = format_timestamp(step.time_us)
-    details = [*step.effects]
+    details = [*step.effects, *remarks]
     if step.location:  # without its folders, which would not fit on a line
         _, _, file_and_line = str(step.location).rpartition("/")
         details.append(f"[{file_and_line}]")

@@ -127,6 +127,53 @@ class Step(Struct, frozen=True, kw_only=True):
         return f"{self.action}: {'; '.join(self.effects)}" if self.effects else self.action
 
 
+class Departure(Struct, frozen=True, kw_only=True):
+    """The step at which a subclass departed from the bundled class that it extends.
+
+    Attributes:
+        event: The step's id in the trace. It is one of the explanation's steps.
+        time_us: Its time.
+        node: Its node.
+        method: The subclass's method that made the difference.
+        location: The changed line, in that method or in a helper that it called.
+        statement: The statement on that line; empty if the location is the method's definition.
+        did: What only the subclass did.
+        bundled_class: The name of the bundled class.
+        bundled_would: What only the bundled method would have done, given the same state.
+        is_cause: Whether the seed ran again with the bundled code from this step on, and did not
+            fail this way. Otherwise the step is merely a difference.
+        is_persistent: Whether the method kept differing, so that this step is only the onset.
+    """
+
+    event: int
+    time_us: int
+    node: str
+    method: str
+    location: Location
+    statement: str
+    did: tuple[str, ...]
+    bundled_class: str
+    bundled_would: tuple[str, ...]
+    is_cause: bool
+    is_persistent: bool
+
+    @property
+    def heading(self) -> str:
+        """Whether it is the cause, and where it is in the code."""
+        title = "Cause" if self.is_cause else "Difference"
+        onset = ", from here on" if self.is_persistent else ""
+        statement = f": {self.statement}" if self.statement else ""
+        return f"{title}{onset}, in {self.method}{statement}"
+
+    def lines(self) -> list[str]:
+        """Return the heading, and a line for each of the two classes."""
+        return [
+            self.heading,
+            f"yours:   {'; '.join(self.did)}",
+            f"bundled: {'; '.join(self.bundled_would)}",
+        ]
+
+
 class Explanation(Struct, frozen=True, kw_only=True):
     """Why a run failed: the property, the witness operations and the steps that broke it.
 
@@ -153,6 +200,7 @@ class Explanation(Struct, frozen=True, kw_only=True):
         idle_threads: For each node, the stacks of its idle threads, which the short form omits.
         causes: Who waited for whom, or why a node suspected or refused another, where the trace
             proves it. ``notes`` states them too.
+        departure: For a subclass of a bundled protocol, the step at which it went wrong, if known.
     """
 
     check: str
@@ -171,6 +219,12 @@ class Explanation(Struct, frozen=True, kw_only=True):
     causes: tuple[Cause, ...] = ()
     needless_faults: int = 0
     is_missed_deadline: bool = False
+    departure: Departure | None = None
+
+    def remarks_on(self, step: Step) -> list[str]:
+        """Return the lines of the `departure` if it is this step, and otherwise none."""
+        departure = self.departure
+        return departure.lines() if departure and departure.event == step.event else []
 
     def to_json(self) -> dict[str, Any]:
         """Return the explanation as a JSON-serializable dict."""
@@ -195,7 +249,7 @@ class Explanation(Struct, frozen=True, kw_only=True):
             ("operations", _operation_rows(self.operations), (0, 1)),
             (
                 f"steps (bundled code is in {folder})" if folder else "steps",
-                _step_rows(self.steps, folder),
+                _step_rows(self, folder),
                 (1,),
             ),
             ("state at the violation", [[*pair] for pair in self.state], ()),
@@ -220,7 +274,8 @@ class Explanation(Struct, frozen=True, kw_only=True):
 
         The lines are indented and have at most 100 columns, so field values that do not fit are
         left out. ``>`` marks the step at which the check failed, which is whole and may take
-        several lines. The check and the property are left to the caller's heading.
+        several lines. ``*`` marks the `departure`. The check and the property are left to the
+        caller's heading.
 
         Args:
             faults: Whether to list the `faults` even if the failure needs all faults of its run.
@@ -273,12 +328,13 @@ def _operation_rows(operations: tuple[WitnessOperation, ...]) -> list[list[str]]
     return rows
 
 
-def _step_rows(steps: tuple[Step, ...], folder: str) -> list[list[str]]:
+def _step_rows(explanation: Explanation, folder: str) -> list[list[str]]:
     rows = []
-    for step in steps:
+    for step in explanation.steps:
         node = step.nodes[0] if step.nodes else ""
         text = step.text
         if step.location:
             text += f"  [{str(step.location).removeprefix(folder)}]"
         rows.append([f"#{step.event}", format_timestamp(step.time_us), node, text])
+        rows += [["", "", "*", remark] for remark in explanation.remarks_on(step)]
     return rows

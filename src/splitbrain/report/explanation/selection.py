@@ -17,11 +17,13 @@ from typing import NamedTuple
 
 from splitbrain.report.explanation.candidates import Candidates
 from splitbrain.report.explanation.chain import Chain
-from splitbrain.report.explanation.facts import EventFacts, is_shutdown, own_type
+from splitbrain.report.explanation.facts import EventFacts, is_idle, is_shutdown, own_type
 from splitbrain.report.explanation.model import MAX_STEPS
 from splitbrain.sim.trace.validate import STEPS, Event
 
 _LAST_STEPS = 4  # the room that the chain leaves, unless the check itself names more events
+_DEPARTURE_LINES = 5  # at most, in the short form
+_MIN_OTHER_STEPS = 3
 _MAX_SCANNED = 20_000  # events before the violation
 
 
@@ -34,8 +36,27 @@ class _Example(NamedTuple):
     event_id: int
 
 
-def select_steps(candidates: Candidates, chain: Chain) -> list[int]:
-    """Return the ids of at most `MAX_STEPS` events, in ascending order."""
+def select_steps(candidates: Candidates, chain: Chain, departure: int | None = None) -> list[int]:
+    """Return the ids of at most `MAX_STEPS` events, in ascending order.
+
+    The step ``departure`` shows what the subclass left out. It takes the place of the steps without
+    effect, which only hint at that, and of as many of the least important steps as it has lines.
+    """
+    ranked = _rank_steps(candidates, chain)
+    if departure is None:
+        return sorted(ranked)
+    named = {*candidates.named, *chain.answers}
+    others = [
+        event_id
+        for event_id in ranked
+        if event_id in named or not is_idle(candidates.events[event_id])
+    ]
+    room = max(len(ranked) - _DEPARTURE_LINES, len(named), _MIN_OTHER_STEPS)
+    return sorted({departure, *others[: min(room, MAX_STEPS - 1)]})
+
+
+def _rank_steps(candidates: Candidates, chain: Chain) -> list[int]:
+    """Return the ids of the events to show, the most important first."""
     if backlog := candidates.backlog:  # no single step is wrong, so any others would be unrelated
         return sorted({*candidates.attempts, backlog.first["id"], backlog.last["id"]})
     witnesses = _distinct([*candidates.named, *chain.answers])
@@ -55,7 +76,7 @@ def select_steps(candidates: Candidates, chain: Chain) -> list[int]:
     if not candidates.witness.liveness:
         last_steps = last_steps[:_LAST_STEPS]
     by_importance = _distinct([*first_links, *last_steps, *links])
-    return sorted(by_importance[:MAX_STEPS])
+    return by_importance[:MAX_STEPS]
 
 
 def _distinct(event_ids: list[int]) -> list[int]:

@@ -40,41 +40,62 @@ class StepLines:
 
     def __init__(self, cluster: Cluster) -> None:
         self.by_step: dict[int, Lines] = {}
+        self.guesses = True  # whether the subclass's last line stands in for a bundled one
 
 
-def trace_steps(steps: Collection[int], nodes: Collection[str], cluster: Cluster) -> None:
+def trace_steps(
+    steps: Collection[int], nodes: Collection[str], cluster: Cluster, *, guesses: bool = True
+) -> None:
     """Prepare a recorded run to fill in `StepLines` for ``steps``, which happen on ``nodes``."""
-    cluster.get_or_create_shared_state(StepLines).by_step = {step_id: {} for step_id in steps}
+    wanted = cluster.get_or_create_shared_state(StepLines)
+    wanted.by_step = {step_id: {} for step_id in steps}
+    wanted.guesses = guesses
     for name in nodes:
-        if name not in cluster.nodes:
-            continue
-        context = cluster.instrument_node(name)
-        listener = context.listener
-        # Change the context's class in place, because the plan's faults already refer to it.
-        context.__class__ = _TracingContext
-        context.listener = listener  # through the new class's `__setattr__`
+        if name in cluster.nodes:
+            without_shortcuts(cluster, name).__class__ = _TracingContext
+
+
+def without_shortcuts(cluster: Cluster, node: str) -> InstrumentedContext:
+    """Make every step of a node go through `InstrumentedContext.run`, and return its context."""
+    context = cluster.instrument_node(node)
+    listener = context.listener
+    # Change the context's class in place, because the plan's faults already refer to it.
+    context.__class__ = _GeneralContext
+    context.listener = listener  # through the new class's property
+    return context
 
 
 def _is_bundled(line: SourceLine) -> bool:
     return line.package == "splitbrain" and not line.file.startswith(_SEEDED_BUGS)
 
 
-class _TracingContext(InstrumentedContext):
-    __slots__ = ()
+def _ignore(*event: object) -> None:
+    pass
 
-    def __setattr__(self, name: str, value: Any) -> None:
-        if name == "listener" and value is None:
-            value = lambda *event: None  # noqa: E731  # with a listener, every step uses `run`
-        super().__setattr__(name, value)
+
+class _GeneralContext(InstrumentedContext):
+    """Always has a listener, with which every step uses `run`."""
+
+    __slots__ = ()
+    _slot = vars(InstrumentedContext)["listener"]
+
+    def _set_listener(self, listener: Any) -> None:
+        _GeneralContext._slot.__set__(self, listener or _ignore)
+
+    listener: Any = property(_slot.__get__, _set_listener)
+
+
+class _TracingContext(_GeneralContext):
+    __slots__ = ()
 
     def run(self, event: Event, cause: int, index: int) -> None:
         assert self._recorder is not None
-        wanted = self.node.cluster.get_or_create_shared_state(StepLines).by_step
-        lines = wanted.get(self._recorder.next_id)
+        wanted = self.node.cluster.get_or_create_shared_state(StepLines)
+        lines = wanted.by_step.get(self._recorder.next_id)
         if lines is None:
             return super().run(event, cause, index)
         previous = sys.gettrace()
-        sys.settrace(_Tracer(self, lines).on_call)
+        sys.settrace(_Tracer(self, lines, wanted.guesses).on_call)
         try:
             return super().run(event, cause, index)
         finally:
@@ -85,13 +106,14 @@ class _Tracer:
     """Attributes each change and effect to the innermost line of user code that decided it.
 
     If a helper function received the message or the new value as an argument, it only passed that
-    on, so the line of its caller is reported. A line of a bundled protocol is replaced by the last
-    line that ran in the user's subclass, if any. Otherwise an override that only returns a value
-    would never be reported.
+    on, so the line of its caller is reported. With ``guesses``, a line of a bundled protocol is
+    replaced by the last line that ran in the user's subclass, if any. Without a known departure, an
+    override that only returns a value would otherwise never be reported.
     """
 
-    def __init__(self, context: _TracingContext, lines: Lines) -> None:
+    def __init__(self, context: _TracingContext, lines: Lines, guesses: bool) -> None:
         self._context = context
+        self._guesses = guesses
         self._process = context.node.process
         self._lines = lines
         # The fields' values and the number of effects, as far as they have been attributed.
@@ -152,7 +174,7 @@ class _Tracer:
         while len(calls) > 1 and _only_passes_on(calls[-1], calls[0], values):
             calls.pop()
         line = calls[-1].line
-        if _is_bundled(line) and self._last_user_line:
+        if self._guesses and _is_bundled(line) and self._last_user_line:
             return self._last_user_line
         return line
 

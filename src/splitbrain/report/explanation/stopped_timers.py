@@ -83,11 +83,15 @@ def describe_stopped_timers(
     timers = _follow_timers(candidates, _Leaders(initial_states))
     # Of the timers of one class, such as a retry per order, only those of the violation matter.
     classes = {type_name(payload(one.value)) for one in timers if _is_of_subject(one, candidates)}
+    # A timer with a counter, such as that of the next round, has another value each time.
+    running = {(one.node, type_name(payload(one.value))) for one in timers if one.is_pending}
     cancelled: dict[int, list[_Timer]] = {}  # by the id of the crash
     expired: list[tuple[bool, bool, int, _Timer]] = []
     for timer in timers:
         stop = timer.stop
         if stop is None or stop["id"] > candidates.end or not _is_up(timer.node, candidates):
+            continue
+        if (timer.node, type_name(payload(timer.value))) in running:
             continue
         is_of_subject = _is_of_subject(timer, candidates)
         if type_name(payload(timer.value)) in classes and not is_of_subject:

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Mapping
 from functools import partial
 from typing import Any, Literal, NamedTuple, get_args
 
-from splitbrain._runtime.text import truncate
+from splitbrain._runtime.text import shorten, truncate
 from splitbrain.report.explanation.facts import PACKET, Fact, facts_in, own_type, payload, type_name
 from splitbrain.report.sanitize import one_line
 from splitbrain.sim.programs.json_messages import find_type_field, with_leading_field
@@ -80,7 +80,7 @@ def format_payload(value: Any, width: int, subject: Subject, detail: Detail = "f
             return f"{op}({without_brackets})"
         case name, _ if name in FILE_OPERATIONS:
             return one_line(FILE_OPERATIONS[name].format_map(value))
-    return "absent" if value is ABSENT else truncate(fit(value, width), 3 * width)
+    return "absent" if value is ABSENT else shorten(fit(value, width), 3 * width)
 
 
 def _fit_typed_message(text: str, width: int) -> str:

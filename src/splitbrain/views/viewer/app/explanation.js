@@ -33,6 +33,8 @@ const source = (place) => {
 
 const fact = (name, lines) => lines.length > 0 && [sb.el('dt', {}, name), sb.el('dd', {}, lines.map((line) => sb.el('p', {}, line)))];
 
+const effectList = (effects) => effects.map((effect) => [sb.el('span', { class: 'effect' }, effect), ' ']);
+
 const summary = ({ check, property, happened, time_us: us, faults, notes, state, frames }) => {
   const checks = sb.checks();
   return sb.el(
@@ -51,13 +53,21 @@ const summary = ({ check, property, happened, time_us: us, faults, notes, state,
   );
 };
 
+const departureBox = ({ method, statement, did, bundled_class: bundled, bundled_would: would, is_cause: isCause, is_persistent: isPersistent }) => sb.el(
+  'dl', { class: 'departure' },
+  fact(isCause ? 'Cause' : 'Difference', [[`${isPersistent ? 'From here on, in' : 'In'} `, sb.el('b', {}, method), statement && [': ', sb.el('code', {}, statement)]]]),
+  fact('Yours', [effectList(did)]),
+  fact('Bundled', [[effectList(would), sb.el('span', { class: 'times' }, bundled)]]),
+);
+
 const stepItem = (step, at) => sb.el(
-  'li', { class: step.witness && 'witness', data: { step: at }, style: { 'grid-row': sb.stepRow(at) }, onclick: () => select(at) },
+  'li', { class: sb.stepMarks(step), data: { step: at }, style: { 'grid-row': sb.stepRow(at) }, onclick: () => select(at) },
   sb.stepNumber(step, at),
   sb.el(
     'div', {},
     sb.el('button', { type: 'button', class: 'action', ondblclick: () => sb.showWholeRun() }, sb.el('b', {}, step.kind !== 'drop' && step.nodes[0]), ` ${step.action}`),
-    sb.el('p', {}, step.effects.map((effect) => [sb.el('span', { class: 'effect' }, effect), ' ']), step.location && source(step.location)),
+    sb.el('p', {}, effectList(step.effects), step.location && source(step.location)),
+    sb.isDeparture(step) && departureBox(sb.run.explanation.departure),
   ),
   sb.el('span', { class: 'times' }, `#${step.event}`),
 );

@@ -8,6 +8,12 @@ const MIN_IDLE_US = 10_000;
 /** The grid row of a step. Row 1 is the heading, and the row before each step can mark skipped time. */
 sb.stepRow = (at) => 2 * at + 3;
 
+/** Whether the user's subclass departed from its bundled class in this step. */
+sb.isDeparture = ({ event }) => sb.run.explanation.departure?.event === event;
+
+/** The CSS classes that mark a step. */
+sb.stepMarks = (step) => [step.witness ? 'witness' : '', sb.isDeparture(step) ? 'departed' : ''].join(' ').trim();
+
 sb.stepNumber = ({ witness }, at) => sb.el('span', { class: 'step-number', title: witness && 'The check names this event' }, at + 1);
 
 /** A label centred at `fraction` of the width, as far as it can be without leaving that width. */
@@ -99,7 +105,7 @@ const row = (step, at, lanes, select) => {
   const places = (sender === null ? nodes : [sender, nodes[0] ?? sender]).map((node) => (lanes.indexOf(node) + 0.5) / lanes.length);
   const middle = places.length ? (Math.min(...places) + Math.max(...places)) / 2 : 0.5;
   return sb.el(
-    'div', { class: [nodes.length ? '' : 'everywhere', step.witness ? 'witness' : ''].join(' '), data: { step: at, kind }, style: { 'grid-row': sb.stepRow(at) }, onclick: () => select(at) },
+    'div', { class: [nodes.length ? '' : 'everywhere', sb.stepMarks(step)].join(' '), data: { step: at, kind }, style: { 'grid-row': sb.stepRow(at) }, onclick: () => select(at) },
     sb.el('span', { class: 'when' }, sb.stepNumber(step, at), sb.time(us)),
     sb.labelAt(middle, label, ' ', kind === 'drop' && sb.el('b', { class: 'wrong' }, `✕\u00a0not delivered to ${nodes.join(', ')}`)),
   );

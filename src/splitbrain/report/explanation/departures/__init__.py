@@ -1,0 +1,12 @@
+"""Finds the step at which a user's subclass departed from its bundled class.
+
+Suppose that a subclass of Raft overrides ``may_commit``, and stalls. The trace shows only steps in
+which nothing was committed. But a handler is a function of its fields and one event, so we can ask
+what the bundled class would have done in each of them. Read the modules in this order:
+
+* `shadow` repeats the run, and collects the steps in which the two classes differ.
+* `overrides` builds the class in which one of the user's methods is undone.
+* `search` lets the bundled class take over at such steps, to find the one that matters.
+* `changed_lines` finds the method and the line that made a step differ.
+* `wording` puts the difference into words.
+"""

@@ -1,0 +1,87 @@
+"""Lists the methods that a subclass overrides, and builds the class without one of them."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Iterator
+from types import FunctionType
+from typing import Any, NamedTuple
+
+from splitbrain._compat.inspection import function_of
+from splitbrain._compat.members import names_of_member
+from splitbrain.scenarios.process.class_defaults import bundled_base
+from splitbrain.scenarios.process.class_loading import is_bundled_protocol
+
+
+class Method(NamedTuple):
+    """A method that ``owner``, the subclass or one of its bases, adds to the bundled class."""
+
+    owner: type
+    name: str
+    function: FunctionType
+
+
+def is_subclass_of_bundled(cls: type) -> bool:
+    """Return whether a user's class extends a bundled protocol, and not just an interface."""
+    base = bundled_base(cls)
+    if base is None or is_bundled_protocol(cls):
+        return False
+    return hasattr(base, "__splitbrain__") and not inspect.isabstract(base)
+
+
+class Subclass:
+    """A user's process class, and the classes that have fewer of its changes.
+
+    Attributes:
+        methods: All methods that it adds, including its helpers.
+        overrides: Those that the bundled class or the simulator calls.
+    """
+
+    def __init__(self, cls: type) -> None:
+        bundled = bundled_base(cls)
+        assert bundled is not None
+        self.cls = cls
+        self.bundled = bundled
+        self.methods = list(self._find_methods())
+        self.overrides = [method for method in self.methods if self._is_override(method)]
+        self._undone: dict[Method, type] = {}
+
+    def _find_methods(self) -> Iterator[Method]:
+        for owner in self.cls.__mro__:
+            if owner not in self.bundled.__mro__:
+                for name, member in vars(owner).items():
+                    if function := function_of(member):
+                        yield Method(owner, name, function)
+
+    def _is_override(self, method: Method) -> bool:
+        is_handler = hasattr(vars(method.owner)[method.name], "__handles__")
+        return is_handler or method.name == "on_start" or hasattr(self.bundled, method.name)
+
+    def without(self, method: Method | None) -> type:
+        """Return the class without one of its `overrides`, or without all of them if given None."""
+        if method is None:
+            return self.bundled
+        if method not in self.overrides:  # it belongs to another kind of node
+            return self.cls
+        if method not in self._undone:
+            # Several of the user's classes may define the name, so only this definition is skipped.
+            owner = method.owner
+            members = {
+                name: _Inherited(owner, name) for name in names_of_member(owner, method.name)
+            }
+            skipping = type(owner.__name__, (owner,), members)
+            if owner is not self.cls:
+                skipping = type(self.cls.__name__, (self.cls, skipping), {})
+            self._undone[method] = skipping
+        return self._undone[method]
+
+
+class _Inherited:
+    """The member that ``owner`` inherits under a name. Without one it is None: no handler."""
+
+    def __init__(self, owner: type, name: str) -> None:
+        self._owner = owner
+        self._name = name
+
+    def __get__(self, instance: object, cls: type) -> Any:
+        return getattr(super(self._owner, cls if instance is None else instance), self._name, None)

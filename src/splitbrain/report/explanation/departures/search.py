@@ -1,0 +1,290 @@
+"""Finds the departure that matters, among the steps in which a subclass differs.
+
+A harmless change differs too, perhaps in thousands of steps. So the seed runs again, and the
+bundled class takes over at one of them. If the failure remains, the damage was done earlier. The
+departure is the last step at which a takeover is still in time.
+
+A bug that does its damage again in every step, such as a refusal to commit, can be cured until just
+before the deadline. Such a bug is *persistent*, and its departure is its onset: its first step after
+the last change of the faults.
+
+The work is bounded by counts of steps and runs, and never by time, so that the text repeats.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left, bisect_right
+from collections import Counter
+from collections.abc import Hashable, Iterator
+from contextlib import suppress
+from dataclasses import replace
+from functools import partial
+from typing import TYPE_CHECKING, NamedTuple
+
+from splitbrain.report.explanation.departures.changed_lines import (
+    Statement,
+    acting_overrides,
+    changed_statement,
+)
+from splitbrain.report.explanation.departures.overrides import (
+    Method,
+    Subclass,
+    is_subclass_of_bundled,
+)
+from splitbrain.report.explanation.departures.shadow import (
+    Behaviour,
+    RecordedStep,
+    Shadow,
+    Stopped,
+    Takeover,
+    TakingOver,
+)
+from splitbrain.report.explanation.same_failure import Failure
+from splitbrain.scenarios.checks.violation_kinds import failures
+from splitbrain.scenarios.runner import ScenarioSimulator, repeat_run
+from splitbrain.scenarios.verdict.conclusion import check_with
+from splitbrain.scenarios.verdict.table import EXPERIMENTS
+
+if TYPE_CHECKING:
+    from splitbrain.report.explanation.witness import Witness
+    from splitbrain.report.trace_index import LazyEvents
+    from splitbrain.scenarios.runs.result import RunResult
+    from splitbrain.scenarios.verdict.simulator import Extension, Target
+    from splitbrain.sim.cluster import Cluster
+
+_EARLIER_EVENTS = 10_000  # compared before a violation, or before a deadline began to count
+_EVENTS_OF_EXTENSION = 2_000
+MAX_COMPARED_STEPS = 15_000
+MAX_RERUN_STEPS = 50_000  # of all takeovers together
+_MAX_RERUNS = 16
+_MIN_PERSISTENT_STEPS = 3
+# The bundled class serves again well within this part of the time that a deadline allows.
+_PATIENCE = 8
+
+
+class Finding(NamedTuple):
+    """A departure, with what the step would have done without its ``override``."""
+
+    step: RecordedStep
+    override: Method
+    statement: Statement
+    expected: Behaviour
+    is_cause: bool
+    is_persistent: bool
+
+
+def subclasses_in(run: RunResult) -> list[type]:
+    """Return the classes of a simulated run's nodes that extend a bundled protocol."""
+    if run.on != "simulator":
+        return []
+    classes = dict.fromkeys(type(node.process) for node in run.cluster.nodes.values())
+    return [cls for cls in classes if is_subclass_of_bundled(cls)]
+
+
+def find_departure(run: RunResult, witness: Witness, events: LazyEvents) -> Finding | None:
+    """Return the departure that led to a failure, or None if there is none to show."""
+    subclasses = {cls: Subclass(cls) for cls in subclasses_in(run)}
+    calm_us = _last_change_of_faults(run, witness.time_us) if witness.liveness else witness.time_us
+    shadow = _compare(run, subclasses, events, calm_us, witness.time_us)
+    if shadow is None or not shadow.differing:
+        return None
+    reruns = _Reruns(run, witness, subclasses, calm_us)
+    return _Search(shadow, witness, reruns, calm_us).find()
+
+
+def _last_change_of_faults(run: RunResult, before_us: int) -> int:
+    acted = [record for record in run.fault_records if record.acted]
+    changes_us = [time_us for one in acted for time_us in (one.began_us, one.ended_us)]
+    return max((one for one in changes_us if one is not None and one < before_us), default=0)
+
+
+def _compare(
+    run: RunResult, subclasses: dict[type, Subclass], events: LazyEvents, calm_us: int, end_us: int
+) -> Shadow | None:
+    """Repeat a run with a shadow until ``end_us``. Return None if it has other events."""
+    count_until = partial(bisect_right, events, key=lambda event: event["t"])
+    # An extension only confirms a stall that has begun, so its beginning is enough.
+    extension_us = max(calm_us, run.startup_us + run.scenario.duration_us)
+    end = min(count_until(end_us), count_until(extension_us) + _EVENTS_OF_EXTENSION)
+    window = range(count_until(calm_us) - _EARLIER_EVENTS, end)
+    shadows = []
+
+    def prepare(cluster: Cluster) -> None:
+        shadows.append(Shadow(subclasses, cluster, window, MAX_COMPARED_STEPS))
+
+    with suppress(Stopped):
+        repeat_run(run, trace=True, prepare=prepare)
+    last = shadows[-1].last
+    if last is None:
+        return None
+    original = events[last.event_id]
+    is_repeated = (original["node"], original["t"]) == (last.node, last.position.time_us)
+    return shadows[-1] if is_repeated else None
+
+
+class _Simulator(ScenarioSimulator):
+    """Applies ``prepare`` to every copy of a run, since here it changes the events."""
+
+    def extend(self, run: RunResult, extension: Extension, target: Target) -> RunResult:
+        return super().extend(run, extension, "copy" if target == "bare-copy" else target)
+
+
+class _Reruns:
+    """Repeats a failed run with takeovers, until the budget is spent."""
+
+    def __init__(
+        self, run: RunResult, witness: Witness, subclasses: dict[type, Subclass], calm_us: int
+    ) -> None:
+        self._run = run
+        self._subclasses = subclasses
+        self._failure = Failure(run, witness.kind)
+        self._end_us = run.startup_us + run.scenario.duration_us
+        self._is_extended = run.probe is not None or witness.time_us > self._end_us
+        self._patience_us = max((witness.time_us - calm_us) // _PATIENCE, run.scenario.duration_us)
+        self._steps_left = MAX_RERUN_STEPS
+        self._outcomes: dict[Takeover, bool | None] = {}
+
+    def is_in_time(self, takeover: Takeover) -> bool | None:
+        """Return whether a takeover prevents the failure, or None if the budget is spent."""
+        if takeover not in self._outcomes:
+            if len(self._outcomes) >= _MAX_RERUNS or self._steps_left <= 0:
+                return None
+            self._outcomes[takeover] = self._simulate(takeover)
+        return self._outcomes[takeover]
+
+    def _simulate(self, takeover: Takeover) -> bool | None:
+        run = self._run
+        # A stall would be simulated until its deadline, which is many times as long as the run.
+        give_up_us = max(takeover.start.time_us, self._end_us) + self._patience_us
+
+        def may_go_on(now_us: int) -> bool:
+            self._steps_left -= 1
+            return self._steps_left > 0 and now_us <= give_up_us
+
+        def prepare(cluster: Cluster) -> None:
+            self._failure.limit_checks(cluster)
+            TakingOver(self._subclasses, cluster, takeover, may_go_on)
+
+        simulator = _Simulator(
+            trace=False, plan=run.initial_plan, prepare=prepare, probing="in-place"
+        )
+        extensions = [one for one in EXPERIMENTS if one.is_extension and self._is_extended]
+        scenario = replace(run.scenario, metrics=(), takes_measures=False)
+        try:
+            again = simulator.run_variant(
+                scenario, run.seed, check=partial(check_with, extensions), is_shown=True
+            )
+        except Stopped:
+            return False if self._steps_left > 0 else None
+        # Damage that is already done may surface as the violation of another rule.
+        has_new_failure = not _rules_violated(again) <= _rules_violated(run)
+        return self._failure.is_in(again) is False and not has_new_failure
+
+
+def _rules_violated(run: RunResult) -> set[tuple[str, str]]:
+    return {(kind, violation.rule) for kind, violation in failures(run)}
+
+
+class _Search:
+    """Chooses among the differing steps of one run."""
+
+    def __init__(self, shadow: Shadow, witness: Witness, reruns: _Reruns, calm_us: int) -> None:
+        assert shadow.last is not None
+        self._witness = witness
+        self._reruns = reruns
+        self._calm_us = calm_us
+        self._compared_us = shadow.last.position.time_us - calm_us
+        # Steps of one kind nearly always differ by the same overrides, so only one is examined.
+        last_of_kind = {step.kind: step for step in shadow.differing}
+        self._overrides = {kind: acting_overrides(step) for kind, step in last_of_kind.items()}
+        self._steps = [step for step in shadow.differing if self._overrides[step.kind]]
+
+    def find(self) -> Finding | None:
+        """Return the departure."""
+        if not self._steps:
+            return None
+        return (self._find_onset() if self._witness.liveness else None) or self._find_last_chance()
+
+    def _find_onset(self) -> Finding | None:
+        """Return the onset of an override that keeps differing, if the failure needs it."""
+        steps_by_override: dict[Method, list[RecordedStep]] = {}
+        for step in self._steps:
+            for override in self._overrides[step.kind]:
+                steps_by_override.setdefault(override, []).append(step)
+        for override, all_steps in steps_by_override.items():
+            steps = self._since(all_steps, self._calm_us)
+            is_lasting = self._since(steps, self._calm_us + self._compared_us // 2)
+            if len(steps) < _MIN_PERSISTENT_STEPS or not is_lasting:
+                continue
+            node = self._nearest(steps).node
+            onset = next(step for step in steps if step.node == node)
+            starts = [onset]
+            if len(steps_by_override) > 1:
+                # Undoing a harmless change this early may avoid another bug by chance. It cannot
+                # end a stall that has already begun.
+                starts.insert(
+                    0, self._since(steps, self._calm_us + self._compared_us // _PATIENCE)[0]
+                )
+            takeovers = (Takeover(step.position, override, override) for step in starts)
+            if all(map(self._reruns.is_in_time, takeovers)):
+                return _finding(onset, override, is_cause=True, is_persistent=True)
+        return None
+
+    def _since(self, steps: list[RecordedStep], time_us: int) -> list[RecordedStep]:
+        return steps[bisect_left(steps, time_us, key=lambda step: step.position.time_us) :]
+
+    def _nearest(self, steps: list[RecordedStep]) -> RecordedStep:
+        """Return the last step on a node that the check names, or else the last of all."""
+        named = [step for step in steps if step.node in self._witness.nodes]
+        return (named or steps)[-1]
+
+    def _find_last_chance(self) -> Finding | None:
+        """Return the last step at which a takeover is in time, or the best guess at it."""
+        steps = self._steps
+        in_time, too_late = -1, len(steps)  # indexes; after the last step, nothing is left to undo
+        guesses = self._guesses()
+        stride = 1
+        while too_late - in_time > 1:
+            index = next((one for one in guesses if in_time < one < too_late), None)
+            if index is None:  # the damage is more often recent than old
+                stride *= 4
+                index = max(too_late - stride, (in_time + too_late) // 2)
+            outcome = self._reruns.is_in_time(Takeover(steps[index].position))
+            if outcome is None:
+                step = self._nearest(steps[max(0, in_time) : too_late])
+                return _finding(step, self._overrides[step.kind][0], is_cause=False)
+            if outcome:
+                in_time = index
+            else:
+                too_late = index
+        if in_time < 0:  # the bundled methods fail too
+            return None
+        return self._blame_one_override(steps[in_time])
+
+    def _guesses(self) -> Iterator[int]:
+        """Yield the indexes around the last step of each kind, beginning with the rarest kind."""
+        counts = Counter[Hashable](step.kind for step in self._steps)
+        last_indexes = {step.kind: index for index, step in enumerate(self._steps)}
+        for kind in sorted(counts, key=lambda kind: (counts[kind], -last_indexes[kind])):
+            yield from (last_indexes[kind], last_indexes[kind] + 1)
+
+    def _blame_one_override(self, step: RecordedStep) -> Finding | None:
+        overrides = acting_overrides(step)
+        if len(overrides) == 1:
+            return _finding(step, overrides[0], is_cause=True)
+        for override in overrides:
+            if self._reruns.is_in_time(Takeover(step.position, at_start=override)):
+                return _finding(step, override, is_cause=True)
+        return _finding(step, overrides[0], is_cause=False)
+
+
+def _finding(
+    step: RecordedStep, override: Method, *, is_cause: bool, is_persistent: bool = False
+) -> Finding:
+    # What the other overrides change in this step is beside the point.
+    expected = step.without(override)
+    if expected is None or not expected.differs_from(step.own):
+        expected = step.bundled
+    assert expected is not None
+    statement = changed_statement(step, override, expected)
+    return Finding(step, override, statement, expected, is_cause, is_persistent)

@@ -1,0 +1,146 @@
+"""Puts a departure into words: for each of the two classes, what only that one does."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from functools import partial
+from typing import Any
+
+from splitbrain._runtime.text import join_nodes
+from splitbrain.protocols.canonical import to_json_data
+from splitbrain.protocols.spec import spec_of
+from splitbrain.protocols.step import CancelTimer, Effect, Observe, Reply, Send, SetTimer
+from splitbrain.report.explanation.changes import Change, describe_change, differences
+from splitbrain.report.explanation.departures.search import Finding
+from splitbrain.report.explanation.departures.shadow import Behaviour, read_fields, value_of
+from splitbrain.report.explanation.facts import payload, root_field, type_name
+from splitbrain.report.explanation.model import Departure, Location
+from splitbrain.report.explanation.values import ABSENT, Phrase, Subject, format_payload
+from splitbrain.report.explanation.witness import Witness
+from splitbrain.report.number_format import duration
+
+_VALUE_WIDTH = 48
+_MAX_CHANGES_PER_FIELD = 2
+_MAX_PARTS = 8
+_VERBS = {Send: "send", Reply: "return", Observe: "emit", SetTimer: "set", CancelTimer: "cancel"}
+
+
+def describe_departure(finding: Finding, witness: Witness, subject: Subject) -> Departure:
+    """Return a departure as a part of an explanation."""
+    step = finding.step
+    writer = _Writer(finding, witness, subject)
+    return Departure(
+        event=step.event_id,
+        time_us=step.position.time_us,
+        node=step.node,
+        method=finding.override.name,
+        location=Location(*finding.statement.line),
+        statement=finding.statement.text,
+        did=writer.contrast(step.own, finding.expected),
+        bundled_class=step.subclass.bundled.__name__,
+        bundled_would=writer.contrast(finding.expected, step.own),
+        is_cause=finding.is_cause,
+        is_persistent=finding.is_persistent,
+    )
+
+
+class _Writer:
+    def __init__(self, finding: Finding, witness: Witness, subject: Subject) -> None:
+        bundled = finding.step.subclass.bundled
+        self._before = read_fields(finding.step.before, bundled)
+        self._important = (*witness.fields, *spec_of(bundled).durable)
+        self._sets = witness.sets
+        self._subject = subject
+
+    def contrast(self, one: Behaviour, other: Behaviour) -> tuple[str, ...]:
+        """Say what only ``one`` does. Bookkeeping fields and timers come last."""
+        names = one.differing_fields(other)
+        important = [name for name in names if root_field(name) in self._important]
+        important.sort(key=lambda name: self._important.index(root_field(name)))
+        extra, missing = one.extra_effects(other), other.extra_effects(one)
+        timers: list[Effect] = [item for item in extra if isinstance(item, SetTimer | CancelTimer)]
+        outputs = [item for item in extra if not isinstance(item, SetTimer | CancelTimer)]
+        # A counter or a flag says more at a glance than a table does.
+        minor = [name for name in names if name not in important]
+        minor.sort(key=lambda name: not isinstance(self._before[name], int))
+        parts = [
+            *(text for name in important for text in self._changes(name, one, other)),
+            *self._effects(outputs, missing),
+            *(text for name in minor for text in self._changes(name, one, other)),
+            *self._effects(timers, missing),
+        ]
+        if not parts:
+            parts = [
+                *self._omissions(missing),
+                *(self._kept(name, other) for name in important + minor),
+            ]
+        if len(parts) > _MAX_PARTS:
+            parts[_MAX_PARTS:] = ["…"]
+        return tuple(parts)
+
+    def _changes(self, name: str, one: Behaviour, other: Behaviour) -> list[str]:
+        """Describe the changes of a field that only ``one`` makes."""
+        shared = self._differences(name, other)
+        changes = [change for change in self._differences(name, one) if change not in shared]
+        if any(change.part == "keys" for change in shared):  # the entries show the difference
+            changes = [change for change in changes if change.part != "keys"]
+        text = partial(Phrase.of, width=_VALUE_WIDTH, subject=self._subject)
+        shown = changes[:_MAX_CHANGES_PER_FIELD]
+        return [
+            f"removes {change.name}"
+            if change.is_removal and not change.part and change.key is not None
+            else describe_change(change, text, is_aside=True).full
+            for change in shown
+        ]
+
+    def _differences(self, name: str, after: Behaviour) -> list[Change]:
+        old, new = to_json_data(self._before[name]), to_json_data(after.fields[name])
+        return list(differences((name, None), name, old, new, self._sets))
+
+    def _kept(self, name: str, other: Behaviour) -> str:
+        """Say what stays of a field that only ``other`` changes."""
+        change = next(iter(self._differences(name, other)), None)
+        if change is None or change.part:
+            return f"does not change {name} in that way"
+        if change.old is ABSENT:
+            return f"adds no {change.name}"
+        return f"keeps {change.name}={self._format(change.old)}"
+
+    def _effects(self, effects: list[Effect], others: list[Effect]) -> Iterator[str]:
+        receivers: dict[str, list[str]] = {}
+        for effect in effects:
+            text = f"{_VERBS[type(effect)]}s {self._format_value(effect, others)}"
+            if isinstance(effect, SetTimer):
+                delays_us = effect.after if isinstance(effect.after, tuple) else (effect.after,)
+                text += f" for {' to '.join(map(duration, delays_us))}"
+            receivers.setdefault(text, [])
+            if isinstance(effect, Send):
+                receivers[text].append(effect.dst)
+        for text, nodes in receivers.items():
+            yield f"{text} to {join_nodes(list(dict.fromkeys(nodes)))}" if nodes else text
+
+    def _omissions(self, effects: list[Effect]) -> Iterator[str]:
+        omitted = (f"{_VERBS[type(one)]} {self._name(one)}" for one in effects)
+        return (f"does not {text}" for text in dict.fromkeys(omitted))
+
+    def _name(self, effect: Effect) -> str:
+        if isinstance(effect, Reply):
+            return effect.outcome.kind
+        value = to_json_data(value_of(effect))
+        return type_name(payload(value)) or self._format(value)
+
+    def _format_value(self, effect: Effect, others: list[Effect]) -> str:
+        """Format an effect's value. Next to another of its class, the differing fields go first."""
+        if isinstance(effect, Reply):
+            return f"{effect.outcome.kind} {self._format(to_json_data(effect.outcome.value))}"
+        value = to_json_data(value_of(effect))
+        alike = (one for one in others if type(value_of(one)) is type(value_of(effect)))
+        other = next((to_json_data(value_of(one)) for one in alike), value)
+        text = self._format(value)
+        if type_name(value) and other != value and len(text) > _VALUE_WIDTH:
+            differing = {key: part for key, part in value.items() if part != other.get(key)}
+            return self._format({"$": value["$"], **differing}).removesuffix(")") + ", …)"
+        return text
+
+    def _format(self, value: Any) -> str:
+        return format_payload(value, _VALUE_WIDTH, self._subject)
