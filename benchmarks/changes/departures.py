@@ -138,7 +138,8 @@ def summary(rows: Sequence[Row]) -> Iterator[str]:
         for name, outcomes in counts.items():
             yield f"  {name:<24}{sum(outcomes)} of {len(group)}"
         times_s = [row.added_cpu_s for row in group]
-        yield f"  {'added CPU time':<24}median {median(times_s):.2f} s, at most {max(times_s):.2f} s"
+        cost = f"median {median(times_s):.2f} s, at most {max(times_s):.2f} s"
+        yield f"  {'added CPU time':<24}{cost}"
         yield f"  {'added lines':<24}median {median(row.added_lines for row in group):+g}"
 
 

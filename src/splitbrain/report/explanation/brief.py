@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from splitbrain._runtime.text import join_nodes, shorten, truncate
-from splitbrain.report.explanation.model import Effect, Explanation, Step
+from splitbrain.report.explanation.model import Effect, Explanation, Step, remarks_on
 from splitbrain.report.number_format import NOTHING, format_timestamp
 from splitbrain.report.sanitize import one_line
 
@@ -125,7 +125,7 @@ def brief_lines(explanation: Explanation, faults: bool) -> Iterator[str]:
 
 def _step_lines(explanation: Explanation) -> Iterator[str]:
     failing = _failing_step(explanation)
-    departed = next((step for step in explanation.steps if explanation.remarks_on(step)), None)
+    departed = next((step for step in explanation.steps if remarks_on(step, explanation)), None)
     rows = _lay_out(_group_repeats(explanation.steps, failing, departed), failing, departed)
     # Only a few rows may take a second line. Restarts, and steps that matter for an output or an
     # observation, take precedence, and then the latest.
@@ -139,7 +139,7 @@ def _step_lines(explanation: Explanation) -> Iterator[str]:
             yield from row.whole_lines()
         else:
             yield from row.lines(is_continued=row in continued)
-        yield from row.lines_below(explanation.remarks_on(row.step))
+        yield from row.lines_below(remarks_on(row.step, explanation))
 
 
 def _failing_step(explanation: Explanation) -> Step | None:

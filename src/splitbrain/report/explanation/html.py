@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from splitbrain.report.explanation.model import remarks_on
 from splitbrain.report.number_format import NOTHING, format_timestamp
 from splitbrain.sim import notebook_html as html
 
@@ -33,7 +34,7 @@ def explanation_html(found: Explanation) -> str:
         ("event", "time", "node", "step", "handler"): [
             [
                 *(f"#{step.event}", format_timestamp(step.time_us), ", ".join(step.nodes[:1])),
-                ". ".join([step.text, *found.remarks_on(step)]),
+                ". ".join([step.text, *remarks_on(step, found)]),
                 str(step.location or ""),
             ]
             for step in found.steps

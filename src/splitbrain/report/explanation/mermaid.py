@@ -12,7 +12,7 @@ from collections.abc import Iterable, Iterator
 from operator import itemgetter
 
 from splitbrain._runtime.text import truncate
-from splitbrain.report.explanation.model import Explanation, Step, WitnessOperation
+from splitbrain.report.explanation.model import Explanation, Step, WitnessOperation, remarks_on
 from splitbrain.report.number_format import format_timestamp
 from splitbrain.report.sanitize import one_line
 
@@ -62,7 +62,7 @@ def _timeline(explanation: Explanation, ids: dict[str, str]) -> list[str]:
     timed = [
         (step.time_us, line)
         for step in explanation.steps
-        for line in _step(step, explanation.remarks_on(step), ids)
+        for line in _step(step, remarks_on(step, explanation), ids)
     ]
     timed += [(op.end_us or op.start_us, _operation(op, ids)) for op in explanation.operations]
     return [line for _, line in sorted(timed, key=itemgetter(0))]

@@ -221,11 +221,6 @@ class Explanation(Struct, frozen=True, kw_only=True):
     is_missed_deadline: bool = False
     departure: Departure | None = None
 
-    def remarks_on(self, step: Step) -> list[str]:
-        """Return the lines of the `departure` if it is this step, and otherwise none."""
-        departure = self.departure
-        return departure.lines() if departure and departure.event == step.event else []
-
     def to_json(self) -> dict[str, Any]:
         """Return the explanation as a JSON-serializable dict."""
         data: dict[str, Any] = msgspec.json.decode(encode_json(self))
@@ -300,6 +295,12 @@ class Explanation(Struct, frozen=True, kw_only=True):
         return explanation_html(self)
 
 
+def remarks_on(step: Step, explanation: Explanation) -> list[str]:
+    """Return the lines of the explanation's departure if it is this step, and otherwise none."""
+    departure = explanation.departure
+    return departure.lines() if departure and departure.event == step.event else []
+
+
 def _sentences(*sentences: str) -> Iterator[str]:
     for text in sentences:
         yield from textwrap.wrap(
@@ -336,5 +337,5 @@ def _step_rows(explanation: Explanation, folder: str) -> list[list[str]]:
         if step.location:
             text += f"  [{str(step.location).removeprefix(folder)}]"
         rows.append([f"#{step.event}", format_timestamp(step.time_us), node, text])
-        rows += [["", "", "*", remark] for remark in explanation.remarks_on(step)]
+        rows += [["", "", "*", remark] for remark in remarks_on(step, explanation)]
     return rows

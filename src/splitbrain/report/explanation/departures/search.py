@@ -5,8 +5,8 @@ bundled class takes over at one of them. If the failure remains, the damage was 
 departure is the last step at which a takeover is still in time.
 
 A bug that does its damage again in every step, such as a refusal to commit, can be cured until just
-before the deadline. Such a bug is *persistent*, and its departure is its onset: its first step after
-the last change of the faults.
+before the deadline. Such a bug is *persistent*, and its departure is its onset: its first step
+after the last change of the faults.
 
 The work is bounded by counts of steps and runs, and never by time, so that the text repeats.
 """
@@ -19,7 +19,7 @@ from collections.abc import Hashable, Iterator
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain.report.explanation.departures.changed_lines import (
     Statement,
@@ -40,6 +40,7 @@ from splitbrain.report.explanation.departures.shadow import (
     TakingOver,
 )
 from splitbrain.report.explanation.same_failure import Failure
+from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.runner import ScenarioSimulator, repeat_run
 from splitbrain.scenarios.verdict.conclusion import check_with
@@ -48,8 +49,8 @@ from splitbrain.scenarios.verdict.table import EXPERIMENTS
 if TYPE_CHECKING:
     from splitbrain.report.explanation.witness import Witness
     from splitbrain.report.trace_index import LazyEvents
+    from splitbrain.scenarios.model import Scenario
     from splitbrain.scenarios.runs.result import RunResult
-    from splitbrain.scenarios.verdict.simulator import Extension, Target
     from splitbrain.sim.cluster import Cluster
 
 _EARLIER_EVENTS = 10_000  # compared before a violation, or before a deadline began to count
@@ -113,7 +114,8 @@ def _compare(
         shadows.append(Shadow(subclasses, cluster, window, MAX_COMPARED_STEPS))
 
     with suppress(Stopped):
-        repeat_run(run, trace=True, prepare=prepare)
+        if repeat_run(run, trace=True, prepare=prepare).error is not None:
+            return None
     last = shadows[-1].last
     if last is None:
         return None
@@ -123,10 +125,13 @@ def _compare(
 
 
 class _Simulator(ScenarioSimulator):
-    """Applies ``prepare`` to every copy of a run, since here it changes the events."""
+    """Applies ``prepare`` to the further runs of experiments too, since it changes the events."""
 
-    def extend(self, run: RunResult, extension: Extension, target: Target) -> RunResult:
-        return super().extend(run, extension, "copy" if target == "bare-copy" else target)
+    def run_variant(self, scenario: Scenario, seed: int, **options: Any) -> RunResult:
+        self.close()
+        is_shown = options.pop("is_shown", False)
+        simulator = self if is_shown else replace(self, plan=options.pop("plan", None))
+        return ScenarioSimulator.run_variant(simulator, scenario, seed, is_shown=True, **options)
 
 
 class _Reruns:
@@ -139,7 +144,7 @@ class _Reruns:
         self._subclasses = subclasses
         self._failure = Failure(run, witness.kind)
         self._end_us = run.startup_us + run.scenario.duration_us
-        self._is_extended = run.probe is not None or witness.time_us > self._end_us
+        self._is_extended = run.probe is not None or witness.check == recovers.NAME
         self._patience_us = max((witness.time_us - calm_us) // _PATIENCE, run.scenario.duration_us)
         self._steps_left = MAX_RERUN_STEPS
         self._outcomes: dict[Takeover, bool | None] = {}

@@ -1,0 +1,244 @@
+"""The step at which a subclass departs from its bundled class. Expected lines carry a comment."""
+
+from contextlib import suppress
+from pathlib import Path
+
+import pytest
+
+import splitbrain as sb
+from splitbrain.protocols.api import on_timer, process, timer, volatile
+from splitbrain.protocols.consensus.raft.server import RaftServer
+from splitbrain.protocols.detectors.heartbeat import BeatDue, Heartbeat, PushHeartbeat
+from splitbrain.report import explanation as explaining
+from splitbrain.report.explanation import explain, without_reruns
+from splitbrain.report.explanation.departures import search
+from splitbrain.report.explanation.departures.overrides import Subclass
+from splitbrain.report.explanation.departures.shadow import Shadow, Stopped
+from splitbrain.report.explanation.model import Explanation
+from splitbrain.scenarios.loader import from_value
+from splitbrain.scenarios.process.profiles import PROFILES
+from splitbrain.scenarios.process.registry import resolve
+from splitbrain.scenarios.runner import run_scenario
+
+pytestmark = pytest.mark.moderate
+
+SOURCE = Path(__file__).read_text(encoding="utf-8").splitlines()
+RESTART = [{"at": "3s", "for": "2s", "crash": "n3"}]
+
+
+def marker(departure):
+    assert departure.location.file == "tests/report/explanation/test_departures.py"
+    return SOURCE[departure.location.line - 1].partition("  # ")[2]
+
+
+def run_of(cls, **more):
+    scenario = {"protocol": f"{__name__}:{cls.__name__}", "nodes": 3, "checks": "auto"}
+    run = sb.run({**scenario, "faults": RESTART, **more})
+    assert run.verdict.verdict == "violated"
+    return run
+
+
+class MuteOnRestart(PushHeartbeat):
+    def on_start(self, ctx):
+        super().on_start(ctx)
+        if self.generation != 1:
+            ctx.cancel_timer(BeatDue())  # mutes
+
+
+@timer
+class Tick:
+    pass
+
+
+@process(clock=True)
+class Chatty(PushHeartbeat):
+    """Harmless, but differs in most steps, and has a field, a parameter and a timer of its own."""
+
+    tick_us: int = 700_000
+    ticks: int = volatile(0)
+
+    def on_start(self, ctx):
+        super().on_start(ctx)
+        ctx.set_timer(Tick(), after=self.tick_us)
+
+    @on_timer(Tick)
+    def tick(self, ctx, t):
+        print("tick")
+        self.ticks += 1
+        ctx.set_timer(t, after=self.tick_us)
+
+    def disseminate_heartbeat(self, ctx):
+        super().disseminate_heartbeat(ctx)
+        super().disseminate_heartbeat(ctx)
+
+
+class ChattyFirst(Chatty, MuteOnRestart):
+    pass
+
+
+class ChattyLast(MuteOnRestart, Chatty):
+    pass
+
+
+class ForgetsGeneration(PushHeartbeat):
+    def disseminate_heartbeat(self, ctx):
+        for peer in self.peers:
+            ctx.send(peer, Heartbeat(1, self.sequence))  # restarts unnoticed
+
+
+class ChattyAndDeaf(Chatty):
+    def receive_heartbeat(self, ctx, src, m):
+        if m.generation == 1:  # deaf
+            super().receive_heartbeat(ctx, src, m)
+
+
+class CommitsNothingLate(RaftServer):
+    def may_commit(self, index):
+        allowed = super().may_commit(index)
+        return allowed and index < 4  # refuses
+
+
+class Sluggish(Chatty):
+    interval_us = 9_000_000
+
+
+def test_omitted_timer_is_shown_with_its_step_and_line():
+    explanation = explain(run_of(MuteOnRestart))
+    departure = explanation.departure
+    assert (departure.node, departure.time_us, departure.method) == ("n3", 5_000_000, "on_start")
+    assert marker(departure) == "mutes"
+    assert departure.is_cause
+    assert not departure.is_persistent
+    assert departure.did == ("does not set BeatDue",)
+    assert departure.bundled_would[0].startswith("sets BeatDue")
+    (step,) = (step for step in explanation.steps if step.event == departure.event)
+    assert (step.action, step.location) == ("restarts", departure.location)
+
+
+def test_every_rendering_has_the_departure_and_a_stored_one_may_lack_it():
+    explanation = explain(run_of(MuteOnRestart))
+    brief = list(explanation.brief_lines())
+    assert sum(line.startswith("*") for line in brief) == 1
+    for text in ("".join(brief), str(explanation), explanation._repr_html_()):
+        assert "does not set BeatDue" in text
+    assert "on_start" in explanation.to_mermaid()
+    stored = explanation.to_json()
+    assert Explanation.from_json(stored) == explanation
+    del stored["departure"]
+    assert Explanation.from_json(stored).departure is None
+
+
+@pytest.mark.parametrize("cls", [ChattyFirst, ChattyLast])
+def test_bug_is_told_from_a_harmless_override_of_the_same_method(cls, capsys):
+    run = run_of(cls)
+    digest, verdict = run.digest, run.verdict
+    capsys.readouterr()
+    departure = explain(run).departure
+    assert (marker(departure), departure.is_cause) == ("mutes", True)
+    assert departure.did == ("does not set BeatDue",)
+    assert (run.digest, run.verdict) == (digest, verdict)
+    assert "tick" not in capsys.readouterr().out
+
+
+def test_persistent_bug_is_shown_at_its_onset_in_place_of_the_padding(monkeypatch):
+    explanation = explain(run_of(ChattyAndDeaf))
+    departure = explanation.departure
+    assert (marker(departure), departure.is_persistent) == ("deaf", True)
+    assert 5_000_000 < departure.time_us < 6_100_000  # n3's first heartbeat after its restart
+
+    monkeypatch.setattr(explaining, "find_departure", lambda *_: None)
+    without = explain(run_of(ChattyAndDeaf))
+    assert len([*explanation.brief_lines()]) <= len([*without.brief_lines()])
+    assert any(step.effects == ("no effect",) for step in without.steps)
+    idle = [step.event for step in explanation.steps if step.effects == ("no effect",)]
+    assert idle == [departure.event]
+
+
+def test_copied_method_is_shown_at_its_changed_line():
+    faults = [{"at": "20s", "for": "1s", "crash": "n3"}]
+    departure = explain(run_of(ForgetsGeneration, faults=faults)).departure
+    assert marker(departure) == "restarts unnoticed"
+    assert "generation=1" in departure.did[0]
+    assert "generation=2" in departure.bundled_would[0]
+
+
+@pytest.mark.slow
+def test_helper_of_a_bundled_handler_is_shown_for_a_stall_that_an_experiment_found():
+    checks = [{"recovers": {"bound": "4s"}}]
+    faults = [{"at": "500ms", "for": "100ms", "crash": "n3"}]
+    traffic = {"clients": 1, "think": "100ms"}
+    run = run_of(CommitsNothingLate, checks=checks, faults=faults, traffic=traffic, duration="1s")
+    explanation = explain(run)
+    assert explanation.check == "recovers"
+    departure = explanation.departure
+    assert (departure.method, marker(departure)) == ("may_commit", "refuses")
+    assert departure.is_cause
+
+
+def test_departure_is_only_a_difference_if_no_rerun_is_affordable(monkeypatch):
+    monkeypatch.setattr(search, "MAX_RERUN_STEPS", 10)
+    departure = explain(run_of(MuteOnRestart)).departure
+    assert (marker(departure), departure.is_cause) == ("mutes", False)
+    assert departure.heading.startswith("Difference")
+
+
+def test_harmless_method_is_not_blamed_for_a_changed_default():
+    checks = [{"eventually-perfect": {"bound": "4s"}}]
+    parameters = {"detectors": {"short": {"use": "fixed", "timeout": "2s"}}}
+    run = run_of(Sluggish, checks=checks, parameters=parameters, duration="20s")
+    assert explain(run).departure is None
+
+
+def test_failure_of_the_shadow_leaves_the_explanation_as_it_was(monkeypatch):
+    with monkeypatch.context() as patch:
+        patch.setattr(explaining, "find_departure", lambda *_: None)
+        expected = explain(run_of(MuteOnRestart))
+    monkeypatch.setattr(Shadow, "step", lambda *_: 1 / 0)
+    assert explain(run_of(MuteOnRestart)) == expected
+    assert expected.steps
+
+
+def test_verdict_is_printed_without_looking_for_a_departure(monkeypatch):
+    searched = []
+    monkeypatch.setattr(explaining, "find_departure", lambda *given: searched.append(given))
+    run = run_of(MuteOnRestart)
+    with without_reruns(run):
+        explain(run)
+    assert not searched
+    explain(run)
+    assert len(searched) == 1
+
+
+def passing_on(base):
+    """Return a subclass that overrides every handler, only to call the bundled one."""
+
+    def override(name):
+        def method(self, *arguments, **keywords):
+            return getattr(super(cls, self), name)(*arguments, **keywords)
+
+        return method
+
+    members = (item for one in base.__mro__ for item in vars(one).items())
+    names = {"on_start", *(name for name, member in members if hasattr(member, "__handles__"))}
+    cls = type(f"My{base.__name__}", (base,), {name: override(name) for name in sorted(names)})
+    return cls
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", [profile.registered for profile in PROFILES])
+def test_subclass_that_only_calls_super_never_differs(name, monkeypatch):
+    cls = passing_on(resolve(name).cls)
+    monkeypatch.setitem(globals(), cls.__name__, cls)
+    faults = [{"at": "500ms", "for": "500ms", "crash": "n1"}]
+    protocol = f"{__name__}:{cls.__name__}"
+    scenario = {"protocol": protocol, "nodes": 3, "faults": faults, "checks": "auto"}
+    shadows = []
+
+    def prepare(cluster):
+        shadows.append(Shadow({cls: Subclass(cls)}, cluster, range(600), budget=600))
+
+    with suppress(Stopped):
+        run_scenario(from_value(scenario), 1, prepare=prepare)
+    assert shadows[0].last.position.time_us > 1_000_000
+    assert shadows[0].last.bundled is not None
+    assert shadows[0].differing == []
