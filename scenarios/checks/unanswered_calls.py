@@ -13,7 +13,7 @@ from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.connectivity import Damage, lasting_records
 from splitbrain.scenarios.checks.deadlines import stable_from
 from splitbrain.scenarios.checks.failed_operations import has_succeeded, is_refused
-from splitbrain.scenarios.checks.histories import operations_of
+from splitbrain.scenarios.runs.failed_admin_operations import is_administrative
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -22,16 +22,18 @@ if TYPE_CHECKING:
 
 def is_answered(call: OperationRecord) -> bool:
     """Return whether a call has succeeded or was refused. A client's timeout is no answer."""
+    if is_administrative(call):  # no client gives up on it, so every outcome is the server's
+        return call.outcome is not None
     return has_succeeded(call) or is_refused(call)
 
 
 def received_calls(run: RunResult) -> list[OperationRecord]:
-    """Return the clients' calls, except those at a node that was down or crashed with them."""
+    """Return the run's calls, except those at a node that was down or crashed with them."""
     cluster = run.cluster
     crashed_us = {node: at_us for at_us, node, event in cluster.lifecycle if event == "crash"}
     return [
         call
-        for call in operations_of(run)
+        for call in cluster.history
         if call.id not in cluster.refused_operations
         and (call.outcome is not None or call.invoked_us > crashed_us.get(call.node, -1))
     ]
@@ -65,9 +67,13 @@ def overdue_calls(run: RunResult, calls: list[OperationRecord]) -> list[Operatio
 
 
 def always_refused_calls(calls: Collection[OperationRecord]) -> list[OperationRecord]:
-    """Return the refused calls of the types that have never succeeded."""
+    """Return the refused calls of the types that have never succeeded.
+
+    An administrative operation that never succeeds already makes its run or campaign inconclusive.
+    """
     served = {type(call.call) for call in calls if has_succeeded(call)}
-    return [call for call in calls if type(call.call) not in served and is_refused(call)]
+    refused = (call for call in calls if is_refused(call) and not is_administrative(call))
+    return [call for call in refused if type(call.call) not in served]
 
 
 def excused_nodes(run: RunResult) -> set[NodeId]:

@@ -80,3 +80,14 @@ def test_operations_that_take_effect_hold(protocol):
 
 def test_change_that_is_already_made_needs_no_new_configuration():
     assert run_calls(OnlyAcknowledges, change({"add": "n1"})).verdict != "violated"
+
+
+class NeverReportsChanges(RaftServer):
+    def propose_change(self, ctx, asker, change):
+        self.propose(ctx, change)
+
+
+@pytest.mark.slow
+def test_changes_that_take_effect_without_an_answer_are_silence():
+    run = run_calls(NeverReportsChanges, change({"learner": "n4"}), change({"add": "n4"}))
+    assert dict(run.checks)["recovers"] == "violated"
