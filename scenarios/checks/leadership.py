@@ -66,8 +66,23 @@ class _LeaderMonitor(EventuallyAlways):
         self.string_roles: set[str] = set()
         self._watched = tuple(cluster.non_byzantine_nodes.values())
         self._roles: list[object] = []  # at the last evaluation, if that counted
-        for node in self._watched:
-            add_after_step_callback(node, self._note_role)
+        # A property may depend on other nodes, but a declared field changes only in its own steps.
+        self._places = {
+            node.id: place
+            for place, node in enumerate(self._watched)
+            if isinstance(node.spec.defaults.get("role"), Enum)
+        }
+
+    def _on_step(self, node: Node) -> None:
+        """Only count a step that keeps its node's role, as nearly all steps do."""
+        place = self._places.get(node.id)
+        is_watching = self._roles and not (self._unstarted or self._is_stopped)
+        if is_watching and place is not None and node.process.role is self._roles[place]:
+            self._steps_after_boot += 1
+            self._evaluations.append(self.cluster.engine.now)
+            return
+        super()._on_step(node)
+        self._note_role(node)
 
     @one_step
     def _after_change(self, nodes: tuple[NodeId, ...], events: tuple[int, ...]) -> None:

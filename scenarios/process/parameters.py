@@ -114,7 +114,12 @@ def has_custom_parser(protocol: Protocol) -> bool:
 
     In that case the loader cannot know which parameter names are valid.
     """
-    return hook_of(protocol.cls, "scenario_parameters") is not None
+    return _has_custom_parser(protocol.cls)
+
+
+@lru_cache(maxsize=256)  # as for `_parameter_names`
+def _has_custom_parser(cls: type) -> bool:
+    return hook_of(cls, "scenario_parameters") is not None
 
 
 def _is_key_of_command(kind: Kind, key: str) -> bool:

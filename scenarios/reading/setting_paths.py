@@ -64,10 +64,15 @@ def values_at(raw: Mapping[str, Any], paths: Iterable[str]) -> Raw:
 
     Paths that are invalid or have no value are omitted.
     """
-    scratch = deepcopy(dict(raw))  # `_locate` modifies it
+    scratch = dict(raw)
+    copied: set[str] = set()
     values: Raw = {}
     for dotted in paths:
         with suppress(FieldError, KeyError):
+            section = full_path(scratch, dotted).partition(".")[0]
+            if section in raw and section not in copied:
+                scratch[section] = deepcopy(raw[section])  # the only one that `_locate` modifies
+                copied.add(section)
             container, path = _locate(scratch, dotted)
             values[dotted] = container[path[-1]]
     return values

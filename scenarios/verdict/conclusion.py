@@ -74,12 +74,14 @@ def check_with(
 
     Return the run to show, with its ``conclusion``.
     """
-    _evaluate(run)
+    with run.standing_still():
+        _evaluate(run)
     if simulator is not None:
         simulator.measure(run)
 
     # One extension may change the run, so all are planned on the run as it has ended.
-    extensions = {kind: kind.owed_by(run) for kind in experiments if kind.is_extension}
+    with run.standing_still():
+        extensions = {kind: kind.owed_by(run) for kind in experiments if kind.is_extension}
     outcomes: dict[Name, Outcome] = {}
     for kind in experiments:
         if kind.is_extension:
@@ -87,7 +89,8 @@ def check_with(
         else:
             if simulator is not None:
                 simulator.close()  # closing a program may add to the result
-            experiment = kind.owed_by(run)
+            with run.standing_still():
+                experiment = kind.owed_by(run)
         outcome = outcomes[kind.name] = _perform(experiment, run, simulator)
         if outcome.replacement is not None:
             run = outcome.replacement

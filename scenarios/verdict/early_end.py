@@ -82,7 +82,9 @@ class EarlyEnd:
             self._next_us += self._step_us
             run = self._simulation.result()
             run.final_calm = Calm(run.end_us - self._calm_us, run.end_us)
-            if self._has_settled(run, run.final_calm):
+            with run.standing_still():
+                if not self._has_settled(run, run.final_calm):
+                    continue
                 self._next_us = None  # checking a whole history is too costly to try it again
                 if _is_decided(run):
                     return run

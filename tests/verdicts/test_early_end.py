@@ -12,6 +12,7 @@ from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.protocols.consensus.raft.state import LEADER
 from splitbrain.scenarios import runner
 from splitbrain.scenarios.reading.drawn_configurations import validating_values_late
+from splitbrain.scenarios.verdict.simulator import Simulator
 from splitbrain.search.campaign.seed_job import SeedJob
 from splitbrain.search.shrinking.failing_cases import explicit_scenario
 
@@ -176,3 +177,33 @@ def test_class_that_breaks_after_a_long_calm_is_found_by_a_seed_that_runs_on():
     scenario = sb.load(AUTO, protocol=f"{__name__}:SlipsAfterLongCalm")
     assert sb.run(scenario, SHORT_FAULTS, trace=False).passed
     assert sb.run(scenario, 10, trace=False).verdict.verdict == "violated"
+
+
+def test_trial_of_a_supposition_does_not_wait_for_a_fault_that_spans_the_others(monkeypatch):
+    faults = [
+        {"at": "400ms", "for": "120ms", "partition": {"isolate": "leader"}, "optional": True},
+        {"at": "0s", "until": "2400ms", "link": "all", "duplicate": "10%", "optional": True},
+    ]
+    traffic = {**LISTED["traffic"], "client": {"timeout": "50ms"}}
+    keys = {"traffic": traffic, "checks": "auto", "time_scale": "200ms"}
+    durations_us = []
+    run_variant = Simulator.run_variant
+
+    def recording(self, scenario, *arguments, **options):
+        durations_us.append(scenario.duration_us)
+        return run_variant(self, scenario, *arguments, **options)
+
+    monkeypatch.setattr(Simulator, "run_variant", recording)
+    listed(faults=faults, **keys)
+    listed(faults=faults, release="1.0", **keys)
+    trial_us, former_trial_us = durations_us
+    assert trial_us < 600_000 and former_trial_us > 2_400_000
+
+
+def test_fault_records_are_reused_only_while_the_run_stands_still():
+    run = listed()
+    with run.standing_still():
+        assert run.fault_records[0] is run.fault_records[0]
+        assert replace(run, usage=[]).fault_records == []
+    run.usage.clear()  # as a playground may, without simulating
+    assert run.fault_records == []

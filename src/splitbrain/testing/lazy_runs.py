@@ -48,7 +48,8 @@ class LazyRun(RunResult):
     @classmethod
     def of(cls, run: RunResult, site: CallSite) -> Self:
         """Wrap a run, which may be a snapshot, and tell ``site`` how the test uses it."""
-        lazy = cls(**{field.name: getattr(run, field.name) for field in fields(run)})
+        names = (field.name for field in fields(run) if field.init)
+        lazy = cls(**{name: getattr(run, name) for name in names})
         del lazy.cluster, lazy.attached
         lazy.is_snapshot = False
         lazy._source = run, site

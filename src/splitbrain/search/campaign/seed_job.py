@@ -203,7 +203,8 @@ class SeedJob:
             if run.replayable and self.hashing not in (None, hash_seed.CURRENT):
                 Finding("hash-seed", "a worker's failure", scenario.name).warn()
         if run.error is None:
-            row = result_fields(run)
+            with run.standing_still():
+                row = result_fields(run)
             if self.takes_measures:
                 row["measures"] = run.measures
                 if overrun_us := detection_overrun_us(run):
