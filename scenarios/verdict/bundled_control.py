@@ -35,6 +35,7 @@ _CONTROL_SEEDS = 5
 # control that needs only a quarter of it in every seed makes it unlikely that a correct subclass
 # needs all of it.
 _MARGIN = 4
+_FEW_ATTEMPTS = 3
 _check_recovery = partial(check_with, (RecoveryProbe, RelapseProbe))
 
 
@@ -65,6 +66,8 @@ class BundledControl(Experiment):
     def _find_doubt(self, run: RunResult, simulator: Simulator) -> ControlFinding | None:
         has_served = False
         is_beyond_limits = bool(tolerance.exceeded_limit(run))
+        if is_beyond_limits and _may_fail_by_chance(run):
+            return ControlFinding("impossible", "the clients give up too soon for this network")
         for again in run_controls(_control_scenario(run, self.bound_us), run.seed, simulator):
             if again.error is not None:
                 break
@@ -80,6 +83,19 @@ class BundledControl(Experiment):
         if has_served:
             return None
         return ControlFinding("impossible", "the bundled Raft cannot run this scenario")
+
+
+def _may_fail_by_chance(run: RunResult) -> bool:
+    """Return whether some calls do succeed, and the clients give up after a few attempts.
+
+    On a bad network, most such calls fail in a correct cluster too. So all of a rare type may.
+    """
+    recovery, traffic = recovers.recovery_of(run), run.scenario.traffic
+    assert recovery is not None and traffic is not None
+    client = traffic.options
+    limits = (client.deadline_us, (client.attempts_max or 0) * client.timeout_us)
+    is_impatient = any(limit and limit <= _FEW_ATTEMPTS * client.timeout_us for limit in limits)
+    return is_impatient and any(map(recovery.is_shown_by, run.history))
 
 
 def run_controls(control: Scenario, first_seed: int, simulator: Simulator) -> Iterator[RunResult]:

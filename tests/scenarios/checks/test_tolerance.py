@@ -247,6 +247,13 @@ def test_sessions_that_expire_between_any_two_calls_starve_no_type_in_the_extens
     assert result.conclusion.outcomes["recovery"].is_extended and result.passed
 
 
+@IGNORE_TIMING
+def test_a_type_that_impatient_clients_never_get_through_a_lossy_network_convicts_nobody():
+    # One attempt per call at 35% loss: acquires succeed now and then, but none of 8 releases does.
+    result = sb.run(unusual_scenario(655), seed=655, trace=False)
+    assert result.passed and "give up too soon" in result.scenario.control.why
+
+
 def test_the_control_ignores_the_parameters_of_the_subclass():
     result = run(UNANIMOUS, CRASH, parameters={"is_fixed": False}, checks=BRIEF)
     assert "The bundled Raft serves" in result.verdict.why
