@@ -69,6 +69,10 @@ def unusual_scenario(number):
     settings = [_short_sessions, _few_uncommitted, _pinned_clients, _some_voters, _changing_voters]
     for add_setting in rng.sample(settings, rng.choice([1, 1, 2])):
         add_setting(rng, scenario)
+    # Many abandoned transfers make the search for a linearization take minutes.
+    traffic = scenario.get("traffic", {})
+    if traffic.get("machine") == "bank" and traffic["client"].keys() & {"attempts", "deadline"}:
+        traffic["machine"] = "kv"
     return scenario
 
 
