@@ -83,7 +83,7 @@ def _is_changed(departure: Departure, case: Case) -> bool:
 def find_failure(case: Case, path: str, seeds: Sequence[int], fuzzes: bool) -> sb.RunResult | None:
     """Return the run of the first seed that fails."""
     if fuzzes or case.aimed is None:
-        scenario = sb.campaign(path, seeds=[seeds[0]], **case.settings).scenario
+        scenario = sb.load(path, **case.settings)
     else:
         scenario = sb.load({**case.aimed, "protocol": path})
     for seed in seeds:

@@ -11,7 +11,13 @@ import pytest
 from docs.chapters import SIZES
 from splitbrain import run
 from splitbrain.report.explanation import explain
-from splitbrain.report.explanation.model import Explanation, Location, Step, WitnessOperation
+from splitbrain.report.explanation.model import (
+    Departure,
+    Explanation,
+    Location,
+    Step,
+    WitnessOperation,
+)
 from splitbrain.views.viewer.run_loading import source_of
 from tests.browser.conftest import accessibility_violations, drawn, until
 
@@ -84,6 +90,19 @@ def example(text):
         state=((f"{text} nodes", f"{text} state"),),
         frames=(Location(f"{text} frame.py", 9, f"{text} function"),),
         notes=(f"{text} remark",),
+        departure=Departure(
+            event=6,
+            time_us=902_000,
+            node="n2",
+            method=f"{text} method",
+            location=Location(f"{text}.py", 6),
+            statement=f"{text} statement",
+            did=(f"{text} own effect",),
+            bundled_class=f"{text} class",
+            bundled_would=(f"{text} bundled effect",),
+            is_cause=True,
+            is_persistent=False,
+        ),
     )
 
 

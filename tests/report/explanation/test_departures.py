@@ -33,7 +33,7 @@ def marker(departure):
 
 def run_of(cls, **more):
     scenario = {"protocol": f"{__name__}:{cls.__name__}", "nodes": 3, "checks": "auto"}
-    run = sb.run({**scenario, "faults": RESTART, **more})
+    run = sb.run({**scenario, "faults": RESTART, **more}, raises=False)
     assert run.verdict.verdict == "violated"
     return run
 
@@ -96,6 +96,19 @@ class CommitsNothingLate(RaftServer):
     def may_commit(self, index):
         allowed = super().may_commit(index)
         return allowed and index < 4  # refuses
+
+
+class Raises(Chatty):
+    def receive_heartbeat(self, ctx, src, m):
+        assert m.generation == 1
+        super().receive_heartbeat(ctx, src, m)
+
+
+class LosesGeneration(Chatty):
+    def on_start(self, ctx):
+        super().on_start(ctx)
+        if self.generation > 1:
+            self.generation = None  # leaves no number
 
 
 class Sluggish(Chatty):
@@ -187,6 +200,23 @@ def test_harmless_method_is_not_blamed_for_a_changed_default():
     parameters = {"detectors": {"short": {"use": "fixed", "timeout": "2s"}}}
     run = run_of(Sluggish, checks=checks, parameters=parameters, duration="20s")
     assert explain(run).departure is None
+
+
+def test_exception_in_bundled_code_is_traced_to_the_step_that_prepared_it():
+    run = run_of(LosesGeneration)
+    assert run.error is not None
+    assert marker(explain(run).departure) == "leaves no number"
+
+
+def test_harmless_method_is_not_blamed_for_an_exception_of_another():
+    explanation = explain(run_of(Raises))
+    assert explanation.departure is None
+    assert explanation.frames[-1].function == "receive_heartbeat"
+
+
+def test_harmless_method_is_not_blamed_for_a_step_beyond_the_budget(monkeypatch):
+    monkeypatch.setattr(search, "MAX_COMPARED_STEPS", 20)
+    assert explain(run_of(ChattyFirst)).departure is None
 
 
 def test_failure_of_the_shadow_leaves_the_explanation_as_it_was(monkeypatch):

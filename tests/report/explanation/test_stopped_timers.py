@@ -35,6 +35,11 @@ class Resumes(Worker):
         ctx.set_timer(Work(7), 10 * sb.SECOND if self.left < 20 else 100 * sb.MS)
 
 
+class MovesOn(Worker):
+    def on_start(self, ctx):
+        ctx.set_timer(Work(self.left), 10 * sb.SECOND if self.left < 20 else 100 * sb.MS)
+
+
 class Quits(Worker):
     @sb.on_timer(Work)
     def work(self, ctx, timer):
@@ -77,6 +82,10 @@ def test_periodic_timer_that_was_not_set_again_is_named():
     assert notes_on_timers(parameters={"gives_up_at": 15}) == [
         "n1's timer Work(job=7) fired 5 times until 0.500s, and was never set again"
     ]
+
+
+def test_timer_is_not_named_while_another_of_its_class_runs():
+    assert notes_on_timers(MovesOn, faults=[RESTART]) == []
 
 
 def test_timer_that_is_set_again_after_the_crash_is_not_named():

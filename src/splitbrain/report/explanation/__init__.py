@@ -166,7 +166,7 @@ def _explain_recorded(run: RunResult, kind: str, rerun: bool, try_faults: bool) 
         if defaults := describe_changed_defaults(run, witness, run_variant):
             witness = replace(witness, notes=(*witness.notes, defaults))
     finding = None
-    if rerun and try_faults and events and run.error is None and subclasses_in(run):
+    if rerun and try_faults and events and subclasses_in(run):
         finding = _quietly(run, kind, partial(find_departure, run, witness, events))
     explanation = _explain_with_app_state(run, witness, events, finding)
 

@@ -90,7 +90,9 @@ def find_departure(run: RunResult, witness: Witness, events: LazyEvents) -> Find
     if shadow is None or not shadow.differing:
         return None
     reruns = _Reruns(run, witness, subclasses, calm_us)
-    return _Search(shadow, witness, reruns, calm_us).find()
+    is_cut_short = shadow.is_stopped and shadow.position.time_us <= witness.time_us
+    uncompared = shadow.position if is_cut_short or run.error is not None else None
+    return _Search(shadow, witness, reruns, calm_us).find(uncompared)
 
 
 def _last_change_of_faults(run: RunResult, before_us: int) -> int:
@@ -114,7 +116,8 @@ def _compare(
         shadows.append(Shadow(subclasses, cluster, window, MAX_COMPARED_STEPS))
 
     with suppress(Stopped):
-        if repeat_run(run, trace=True, prepare=prepare).error is not None:
+        again = repeat_run(run, trace=True, prepare=prepare)
+        if again.error is not None and run.error is None:
             return None
     last = shadows[-1].last
     if last is None:
@@ -204,11 +207,23 @@ class _Search:
         self._overrides = {kind: acting_overrides(step) for kind, step in last_of_kind.items()}
         self._steps = [step for step in shadow.differing if self._overrides[step.kind]]
 
-    def find(self) -> Finding | None:
-        """Return the departure."""
+    def find(self, uncompared: Position | None) -> Finding | None:
+        """Return the departure. ``uncompared`` begins the steps that the shadow has not seen.
+
+        Those are beyond its budget, or they are the one step that raised an exception.
+        """
         if not self._steps:
             return None
-        return (self._find_onset() if self._witness.liveness else None) or self._find_last_chance()
+        if self._witness.liveness and (onset := self._find_onset()):
+            return onset
+        finding = self._find_last_chance()
+        if finding is None or uncompared is None or finding.step is not self._steps[-1]:
+            return finding
+        # The takeover has undone the later steps too, and the bug may be among those.
+        is_later = self._reruns.is_in_time(Takeover(uncompared))
+        if is_later is None:
+            return finding._replace(is_cause=False)
+        return None if is_later else finding
 
     def _find_onset(self) -> Finding | None:
         """Return the onset of an override that keeps differing, if the failure needs it."""

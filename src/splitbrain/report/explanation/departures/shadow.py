@@ -263,6 +263,7 @@ class Interception:
         self._subclasses = subclasses
         self._engine = cluster.engine
         self.position = Position(-1, 0)
+        self.is_stopped = False
         for name, node in cluster.nodes.items():
             if type(node.process) in subclasses:
                 without_shortcuts(cluster, name).dispatch = self._dispatch
@@ -280,6 +281,7 @@ class Interception:
 
     def stop(self) -> None:
         """End the run after this step. An exception within it would count as the handler's."""
+        self.is_stopped = True
         self._engine.call_later(0, _raise_stopped, None)
 
 

@@ -35,7 +35,11 @@ const fact = (name, lines) => lines.length > 0 && [sb.el('dt', {}, name), sb.el(
 
 const effectList = (effects) => effects.map((effect) => [sb.el('span', { class: 'effect' }, effect), ' ']);
 
-const summary = ({ check, property, happened, time_us: us, faults, notes, state, frames }) => {
+const departureSummary = ({ method, location, bundled_class: bundled }) => [
+  sb.el('b', {}, method), ` departs from ${bundled} in step ${steps().findIndex(sb.isDeparture) + 1}, at `, source(location), '.',
+];
+
+const summary = ({ check, property, happened, time_us: us, faults, notes, state, frames, departure }) => {
   const checks = sb.checks();
   return sb.el(
     'section', { class: 'violation' },
@@ -44,6 +48,7 @@ const summary = ({ check, property, happened, time_us: us, faults, notes, state,
       'dl', {},
       fact('Property', [sentence(property)]),
       fact(`At ${sb.time(us)}`, [sb.el('b', {}, sentence(happened))]),
+      departure ? fact(departure.is_cause ? 'Cause' : 'Difference', [departureSummary(departure)]) : false,
       fact(faults.length > 1 ? 'Faults' : 'Fault', faults.map(sentence)),
       fact('State', state.map(([nodes, values]) => [sb.el('b', {}, nodes), ` ${values}`])),
       fact('Stack', frames.map((frame) => [source(frame), ` ${frame.function}`])),
@@ -53,11 +58,11 @@ const summary = ({ check, property, happened, time_us: us, faults, notes, state,
   );
 };
 
-const departureBox = ({ method, statement, did, bundled_class: bundled, bundled_would: would, is_cause: isCause, is_persistent: isPersistent }) => sb.el(
+const departureBox = ({ method, statement, did, bundled_would: would, is_cause: isCause, is_persistent: isPersistent }) => sb.el(
   'dl', { class: 'departure' },
   fact(isCause ? 'Cause' : 'Difference', [[`${isPersistent ? 'From here on, in' : 'In'} `, sb.el('b', {}, method), statement && [': ', sb.el('code', {}, statement)]]]),
   fact('Yours', [effectList(did)]),
-  fact('Bundled', [[effectList(would), sb.el('span', { class: 'times' }, bundled)]]),
+  fact('Bundled', [effectList(would)]),
 );
 
 const stepItem = (step, at) => sb.el(
