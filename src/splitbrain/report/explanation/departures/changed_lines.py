@@ -162,7 +162,7 @@ def _parse(function: FunctionType) -> ast.FunctionDef | None:
     module = ast.parse("".join(linecache.getlines(code.co_filename, function.__globals__)))
     for node in ast.walk(module):
         if isinstance(node, ast.FunctionDef):
-            first = min(one.lineno for one in (node, *node.decorator_list))
+            first = min((one.lineno for one in node.decorator_list), default=node.lineno)
             if first == code.co_firstlineno:
                 return node
     return None

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import inspect
 from collections.abc import Iterator
-from types import FunctionType
 from typing import Any, NamedTuple
 
 from splitbrain._compat.inspection import function_of
@@ -18,7 +17,7 @@ class Method(NamedTuple):
 
     owner: type
     name: str
-    function: FunctionType
+    function: Any  # type checkers would bind a `FunctionType` to the record
 
 
 def is_subclass_of_bundled(cls: type) -> bool:

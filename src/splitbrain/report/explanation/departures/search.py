@@ -33,6 +33,7 @@ from splitbrain.report.explanation.departures.overrides import (
 )
 from splitbrain.report.explanation.departures.shadow import (
     Behaviour,
+    Position,
     RecordedStep,
     Shadow,
     Stopped,

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from functools import partial
 from typing import Any
 
@@ -58,7 +58,7 @@ class _Writer:
         important = [name for name in names if root_field(name) in self._important]
         important.sort(key=lambda name: self._important.index(root_field(name)))
         extra, missing = one.extra_effects(other), other.extra_effects(one)
-        timers: list[Effect] = [item for item in extra if isinstance(item, SetTimer | CancelTimer)]
+        timers = [item for item in extra if isinstance(item, SetTimer | CancelTimer)]
         outputs = [item for item in extra if not isinstance(item, SetTimer | CancelTimer)]
         # A counter or a flag says more at a glance than a table does.
         minor = [name for name in names if name not in important]
@@ -106,7 +106,7 @@ class _Writer:
             return f"adds no {change.name}"
         return f"keeps {change.name}={self._format(change.old)}"
 
-    def _effects(self, effects: list[Effect], others: list[Effect]) -> Iterator[str]:
+    def _effects(self, effects: Sequence[Effect], others: list[Effect]) -> Iterator[str]:
         receivers: dict[str, list[str]] = {}
         for effect in effects:
             text = f"{_VERBS[type(effect)]}s {self._format_value(effect, others)}"
