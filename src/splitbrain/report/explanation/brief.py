@@ -250,7 +250,9 @@ class _Row:
         """Yield a line for each remark on the step. Their last parts matter least."""
         indent = " " * len(self._prefix)
         for remark in remarks:
-            yield indent + shorten(one_line(remark), WIDTH - len(indent))
+            text = shorten(one_line(remark), WIDTH - len(indent))
+            whole_parts, _, _ = text.rpartition("; ")
+            yield indent + (f"{whole_parts}; …" if whole_parts and text.endswith("…") else text)
 
     def lacks_essentials(self) -> bool:
         """Return whether one line omits a link of the chain, or the values in it."""
