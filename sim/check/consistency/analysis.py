@@ -11,6 +11,7 @@ from functools import cached_property
 from importlib import import_module
 
 from splitbrain.sim.check.consistency.budget import BudgetExhausted, BudgetMeter
+from splitbrain.sim.check.consistency.final_writes import NO_FAULTS, Conditions
 from splitbrain.sim.check.consistency.linearizability import analyse_linearizability
 from splitbrain.sim.check.consistency.program_order import (
     Programs,
@@ -57,9 +58,9 @@ class ConsistencyAnalysis:
         budget: Budget,
         within: int | None = None,
         within_us: int | None = None,
-        has_clock_skew: bool = False,
+        conditions: Conditions = NO_FAULTS,
     ) -> None:
-        self.has_clock_skew = has_clock_skew
+        self.conditions = conditions
         self.history, self.model, self.budget = history, model, budget
         self.event_times_ns = history.event_times_ns if within is None else ()
         self.unit = "us" if self.event_times_ns else history.unit

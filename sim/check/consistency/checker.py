@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 
 from splitbrain.sim.check.consistency.analysis import ConsistencyAnalysis
+from splitbrain.sim.check.consistency.final_writes import NO_FAULTS, Conditions
 from splitbrain.sim.check.consistency_models import (
     MODELS,
     Kind,
@@ -33,7 +34,7 @@ def check_consistency(
     within: int | None = None,
     within_us: int | None = None,
     linearizable: Result | None = None,
-    has_clock_skew: bool = False,
+    conditions: Conditions = NO_FAULTS,
 ) -> dict[str, Result]:
     """Check a history against consistency models and return their verdicts in the order given.
 
@@ -45,7 +46,7 @@ def check_consistency(
         within: How long after the last update reads must agree, in the history's time unit.
         within_us: The same in µs, for a history of events that have timestamps.
         linearizable: The linearizability verdict, if already known.
-        has_clock_skew: Whether a clock was wrong, so that a later write may lose to an earlier one.
+        conditions: The wrong clocks and faults, which may make a later write lose to an earlier.
 
     Raises:
         ModelError: If the history does not fit the data type.
@@ -62,7 +63,7 @@ def check_consistency(
         allowed = ", ".join(MODELS)
         raise ValueError(f"unknown consistency model {unknown[0]!r}; expected one of: {allowed}")
     limit = budget or Budget()
-    analysis = ConsistencyAnalysis(history, chosen, limit, within, within_us, has_clock_skew)
+    analysis = ConsistencyAnalysis(history, chosen, limit, within, within_us, conditions)
     if linearizable is not None:
         analysis.record_verdict("linearizable", linearizable)
     verdicts = {name: analysis.check_model_or_stronger(name) for name in names}
@@ -76,9 +77,7 @@ def check_consistency(
         """
 
         def check_alternative_history(meant: History, model: Model) -> Result:
-            alternative = ConsistencyAnalysis(
-                meant, model, limit, within, within_us, has_clock_skew
-            )
+            alternative = ConsistencyAnalysis(meant, model, limit, within, within_us, conditions)
             return alternative.check_model_or_stronger(name)
 
         return downgrade_if_ambiguous(verdict, history, chosen, check_alternative_history)

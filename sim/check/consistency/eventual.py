@@ -14,11 +14,18 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Callable, Sequence
+from functools import partial
 from typing import Any
 
 from splitbrain.sim.check.consistency.analysis import ConsistencyAnalysis
 from splitbrain.sim.check.consistency.final_values import find_wrong_final_value
-from splitbrain.sim.check.consistency.final_writes import find_overwrite, is_never_written, origins
+from splitbrain.sim.check.consistency.final_writes import (
+    NO_FAULTS,
+    Conditions,
+    find_overwrite,
+    is_never_written,
+    origins,
+)
 from splitbrain.sim.check.consistency.registers import THIN_AIR_READ
 from splitbrain.sim.check.consistency_models import MODELS, OVERWRITE_NOTE
 from splitbrain.sim.check.evidence import Evidence, format_trace_value
@@ -47,7 +54,7 @@ def check_eventual(analysis: ConsistencyAnalysis) -> Result:
         analysis.unit,
         analysis.event_times_ns,
         analysis.new_evidence("eventual"),
-        has_clock_skew=analysis.has_clock_skew,
+        conditions=analysis.conditions,
         knows_clients="processes" not in analysis.history.missing,
     )
 
@@ -60,7 +67,7 @@ def check_reads_converge(
     event_times_ns: Sequence[float] = (),
     evidence: Evidence | None = None,
     *,
-    has_clock_skew: bool = False,
+    conditions: Conditions = NO_FAULTS,
     knows_clients: bool = True,
 ) -> Result:
     """Check that each object's reads agree once updates have stopped.
@@ -89,7 +96,7 @@ def check_reads_converge(
         history = _ObjectHistory(key, own, model, convergence_deadline, after)
         violation = history.check_convergence(evidence)
         if violation is None and knows_clients:
-            violation = history.check_overwrites(has_clock_skew=has_clock_skew)
+            violation = history.check_overwrites(conditions)
         if violation is not None:
             return violation.record(evidence)
         note = note or history.note
@@ -175,28 +182,32 @@ class _ObjectHistory:
             self._agreed_reads = distinct
         return None
 
-    def check_overwrites(self, *, has_clock_skew: bool) -> Finding | None:
+    def check_overwrites(self, conditions: Conditions) -> Finding | None:
         """Check that the reads do not agree on something that its own writer has replaced."""
-        for read in self._agreed_reads:
-            for origin in origins(self._model, self._updates, read):
-                overwrite = find_overwrite(origin, self._deadline)
-                if overwrite is None:
-                    continue
-                source, rival = overwrite.source.operation, overwrite.rival.operation
-                what = (
-                    f"the last reads{self._of_key} reflect {_describe_call(source)} by client "
-                    f"{source.client}, and not its later {_describe_call(rival)}"
-                )
-                if overwrite.certain and not has_clock_skew:
-                    why = f"{what}, which began {self._long_after} the first"
-                    return build_finding(LOST_OVERWRITE, why, source, rival, read.operation)
-                if overwrite.certain:
-                    excuse = "a clock was wrong"
-                elif source.kind == "ok" and rival.kind == "ok":
-                    excuse = f"the second did not begin {self._long_after} the first"
-                else:
-                    excuse = "they were not both acknowledged"
-                self.note = self.note or f"{what}; `eventual` allows that, because {excuse}"
+        converged_by = partial(conditions.converged_by, deadline=self._deadline)
+        for origin in origins(self._model, self._updates, self._agreed_reads):
+            overwrite = find_overwrite(origin, converged_by)
+            if overwrite is None:
+                continue
+            source, rival = overwrite.source, overwrite.rival
+            what = (
+                f"the last reads{self._of_key} reflect {_describe_call(source.operation)} by "
+                f"client {source.operation.client}, and not its later "
+                f"{_describe_call(rival.operation)}"
+            )
+            if overwrite.certain and not conditions.has_clock_skew:
+                why = f"{what}, which began {self._long_after} the first"
+                operations = source.operation, rival.operation, origin.read.operation
+                return build_finding(LOST_OVERWRITE, why, *operations)
+            if overwrite.certain:
+                excuse = "a clock was wrong"
+            elif source.end is None or rival.end is None:
+                excuse = "they were not both acknowledged"
+            elif rival.start > self._deadline(source.end):
+                excuse = "a fault may have kept the first from spreading before the second began"
+            else:
+                excuse = f"the second did not begin {self._long_after} the first"
+            self.note = self.note or f"{what}; `eventual` allows that, because {excuse}"
         return None
 
 

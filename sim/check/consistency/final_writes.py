@@ -3,18 +3,42 @@
 Suppose that a client writes 1 and then 2, and all replicas end with 1. If the second write came
 right after the first, it may have gone to a replica that had not seen the first, and a correct
 store may order the two either way. If it came after the replicas had had time to converge, it is
-the last updated value, which the store has lost.
+the last updated value, which the store has lost. Time spent in a partition, say, does not count.
 """
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any, NamedTuple
 
 from splitbrain.sim.check.linearizable.builtin_models import builtin_model_name
 from splitbrain.sim.check.linearizable.model import Model
 from splitbrain.sim.check.linearizable.search_input import Task
+
+
+class Conditions(NamedTuple):
+    """What may keep a correct store from ordering a client's updates as they were made.
+
+    Attributes:
+        has_clock_skew: Whether a clock was wrong, so that a later write may lose to an earlier one.
+        faults: When each fault began and was over, in the history's time unit, by beginning.
+    """
+
+    has_clock_skew: bool = False
+    faults: Sequence[tuple[int, int]] = ()
+
+    def converged_by(self, update_end: int, deadline: Callable[[int], int]) -> int:
+        """Return when the replicas have first had time to converge after an update, undisturbed."""
+        converged = deadline(update_end)
+        for began, over in self.faults:
+            if began > converged:
+                break
+            converged = max(converged, deadline(over))
+        return converged
+
+
+NO_FAULTS = Conditions()
 
 
 class Origin(NamedTuple):
@@ -44,32 +68,59 @@ def is_never_written(model: Model, updates: Sequence[Task], read: Task) -> bool:
     return has_acknowledged_update or read.result != model.initial
 
 
-def origins(model: Model, updates: Sequence[Task], read: Task) -> Iterator[Origin]:
+def origins(model: Model, updates: Sequence[Task], reads: Sequence[Task]) -> Iterator[Origin]:
     """Yield the origin of a register's value, or that of each element's presence or absence."""
     if builtin_model_name(model) == "set":
-        by_element: dict[Any, list[Task]] = {}
-        for task in updates:
-            by_element.setdefault(task.call.value, []).append(task)
+        yield from _origins_of_elements(updates, reads)
+        return
+    for read in reads:
+        if _is_register_read(model, updates, read):
+            sources = _sources(model, updates, read.result)
+            yield Origin(read, sources, _rivals(model, updates, sources, read.result))
+
+
+def _origins_of_elements(updates: Sequence[Task], reads: Sequence[Task]) -> Iterator[Origin]:
+    by_element: defaultdict[Any, list[Task]] = defaultdict(list)
+    for task in updates:
+        by_element[task.call.value].append(task)
+    for read in reads:
         if read.call.op == "read":
             present = frozenset(read.result or ())
+            is_present = {element: element in present for element in by_element}
         else:
-            present = frozenset([read.call.value] if read.result else [])
-            by_element = {read.call.value: by_element.get(read.call.value, [])}
-        for element, tasks in by_element.items():
-            op = "add" if element in present else "remove"
+            is_present = {read.call.value: bool(read.result)}
+        for element in is_present:
+            op, tasks = "add" if is_present[element] else "remove", by_element[element]
             rivals = [task for task in tasks if task.call.op != op and task.result is not False]
             yield Origin(read, [task for task in tasks if task.call.op == op], rivals)
-    elif _is_register_read(model, updates, read):
-        sources = _sources(model, updates, read.result)
-        # Appends may be merged in any order, and one to a number, say, has no effect.
-        is_text = isinstance(read.result, str) or read.result == model.initial
-        appends_replace = is_text and all(task.call.op != "append" for task in sources)
-        rivals = [
-            task
-            for task in _applied(model, updates)
-            if task.call.op != "append" or (appends_replace and task.call.value)
-        ]
-        yield Origin(read, sources, rivals)
+
+
+def _rivals(
+    model: Model, updates: Sequence[Task], sources: Sequence[Task], value: object
+) -> list[Task]:
+    """Return the updates of a register that would have replaced ``value``."""
+    rivals, appends = [], []
+    for task in _applied(model, updates):
+        if task.call.op == "append":
+            if task.call.value:
+                appends.append(task)
+        # A cas without a result may have found another value than it expected.
+        elif task.call.op != "cas" or task.result is not None or task.call.value[0] == value:
+            rivals.append(task)
+    if isinstance(value, str) and any(task.call.op == "append" for task in sources):
+        # Appends may be merged in any order, so only a missing one counts. To save time, we search
+        # the text only for the last acknowledged append of each source's client.
+        clients = {task.operation.client for task in sources}
+        acknowledged = (task for task in appends if task.end is not None)
+        last = {task.operation.client: task for task in sorted(acknowledged, key=_start_of)}
+        candidates = (task for client, task in last.items() if client in clients)
+        return rivals + [task for task in candidates if str(task.call.value) not in value]
+    # An append to a number, say, has no effect.
+    return rivals + appends if isinstance(value, str) or value == model.initial else rivals
+
+
+def _start_of(task: Task) -> int:
+    return task.start
 
 
 def find_overwrite(origin: Origin, deadline: Callable[[int], int]) -> Overwrite | None:
@@ -80,7 +131,7 @@ def find_overwrite(origin: Origin, deadline: Callable[[int], int]) -> Overwrite 
     # A client's last rival is the likeliest to be late enough, so the others need no test.
     last: dict[str, Task] = {}
     last_acknowledged: dict[str, Task] = {}
-    for rival in sorted(origin.rivals, key=lambda task: task.start):
+    for rival in sorted(origin.rivals, key=_start_of):
         last[rival.operation.client] = rival
         if rival.end is not None:
             last_acknowledged[rival.operation.client] = rival

@@ -13,6 +13,7 @@ from splitbrain._api.verdicts import CheckedResult
 from splitbrain._runtime.gc_tuning import rare_gc
 from splitbrain.protocols.durations import parse_fractional_us
 from splitbrain.sim.check.consistency import check_consistency
+from splitbrain.sim.check.consistency.final_writes import NO_FAULTS
 from splitbrain.sim.check.consistency.linearizability import analyse_linearizability
 from splitbrain.sim.check.consistency_models import stronger_models, strongest_models
 from splitbrain.sim.check.evidence import combine_results
@@ -193,11 +194,11 @@ def _check(
             f"{', '.join(history.names())}; got {', '.join(others)!r}"
         )
     spec = select_model(history, model)
-    has_clock_skew = False
+    conditions = NO_FAULTS
     if run is not None:
         from splitbrain.scenarios.checks import histories, required_results
 
-        has_clock_skew = histories.has_clock_skew(run)
+        conditions = histories.conditions_of(run)
         if "eventual" not in names:  # it does not compare the results of updates
             spec = required_results.model_for_run(run, spec)
     if names == ["linearizable"]:
@@ -212,7 +213,7 @@ def _check(
         budget,
         within=bound,
         within_us=bound_us,
-        has_clock_skew=has_clock_skew,
+        conditions=conditions,
     )
     return HistoryResult(history, spec.name, verdicts | results)
 

@@ -91,6 +91,7 @@ def _consistency(
     """Yield the verdict and explanation for each consistency model."""
     budget = Budget(steps=WEAKER_MODEL_STEPS)
     from splitbrain.sim.check.consistency import check_consistency
+    from splitbrain.sim.check.consistency.final_writes import Conditions
 
     verdicts = check_consistency(
         history,
@@ -98,7 +99,7 @@ def _consistency(
         DISPLAYED_MODELS,
         budget,
         linearizable=linearizable,
-        has_clock_skew="eventual" not in violated,
+        conditions=Conditions(has_clock_skew="eventual" not in violated),
     )
     for name, result in verdicts.items():
         why = result.counterexample.explanation if isinstance(result, Violated) else result.why

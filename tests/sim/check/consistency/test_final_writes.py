@@ -6,6 +6,7 @@ from random import Random
 import pytest
 
 from splitbrain.sim.check.consistency import check_consistency
+from splitbrain.sim.check.consistency.final_writes import Conditions
 from splitbrain.sim.check.consistency_models import overwrite_notes
 from splitbrain.sim.history import Operation
 
@@ -36,6 +37,7 @@ def outcome(updates, final, model="kv", **options):
         (update("a", 102, "delete"), "lost-overwrite"),
         (update("a", 102, "append", "er"), "lost-overwrite"),
         (update("a", 102, "cas", ("old", "new")), "lost-overwrite"),
+        (update("a", 102, "cas", ("other", "new")), "ok"),  # no result says that it succeeded
         (update("a", 101, "put", "new"), "note"),  # the first write ended at 1
         (update("a", 102, "put", "new", "info"), "note"),
         (update("a", 102, "put", "new", "fail"), "ok"),
@@ -49,7 +51,28 @@ def test_only_a_late_acknowledged_overwrite_by_the_writer_must_win(second, expec
 
 def test_wrong_clock_turns_a_lost_overwrite_into_a_note():
     updates = [update("a", 0, "put", 1), update("a", 500, "put", 2)]
-    assert outcome(updates, 1, has_clock_skew=True) == "note"
+    assert outcome(updates, 1, conditions=Conditions(has_clock_skew=True)) == "note"
+
+
+@pytest.mark.parametrize(
+    ("faults", "expected"),
+    [
+        ([(50, 400)], "note"),
+        ([(50, 200), (250, 450)], "note"),
+        ([(50, 399)], "lost-overwrite"),
+        ([(102, 600)], "lost-overwrite"),  # the first write had spread by then
+        ([(600, 700)], "lost-overwrite"),
+    ],
+)
+def test_first_write_needs_time_without_a_fault_to_spread(faults, expected):
+    updates = [update("a", 0, "put", 1), update("a", 500, "put", 2)]
+    assert outcome(updates, 1, conditions=Conditions(faults=faults)) == expected
+
+
+@pytest.mark.parametrize(("final", "expected"), [("p", "lost-overwrite"), ("qp", "ok")])
+def test_late_append_may_be_reordered_but_not_lost(final, expected):
+    updates = [update("a", 0, "append", "p"), update("a", 500, "append", "q")]
+    assert outcome(updates, final) == expected
 
 
 @pytest.mark.parametrize(
