@@ -6,6 +6,9 @@ n2 shows that. So `OperationMonitor` keeps the states that a replica goes throug
 and its answer. An update must have had its effect in one of them, by the rule of its data type,
 and a read must return the value of one of them.
 
+A subclass may instead queue updates in a field of its own, and apply several at once. Its ``data``
+then shows neither when an update took effect nor what it had seen, so the comparison ends there.
+
 A counter's amounts are left to `final_values`, which knows their exact sum.
 """
 
@@ -21,7 +24,8 @@ from splitbrain.protocols.replication.commutative import Commutative, Erase, Ins
 from splitbrain.protocols.replication.convergent import Add, Convergent, Read, Remove
 from splitbrain.protocols.replication.crdts import AddWinsSet, Counter, Dot, LastWrite, Siblings
 from splitbrain.protocols.replication.text import Text
-from splitbrain.protocols.values import NodeId
+from splitbrain.protocols.spec import spec_of
+from splitbrain.protocols.values import Log, Map, NodeId
 from splitbrain.sim.check.step_watchers import add_after_step_callback
 
 if TYPE_CHECKING:
@@ -86,6 +90,9 @@ class OperationMonitor:
             if isinstance(node.process, Convergent | Commutative)
         }
         self._latest_data = {name: node.process.data for name, node in self._replicas.items()}
+        self._latest_queues = {name: _queues(node.process) for name, node in self._replicas.items()}
+        self._has_queued_update = False
+        self._has_own_write = False
         self._open_calls: defaultdict[NodeId, list[_OpenCall]] = defaultdict(list)
         self._next_id = 0
         # What acknowledged updates did, which later merges must not undo.
@@ -112,7 +119,9 @@ class OperationMonitor:
         return self._wrong
 
     def _are_all_changes_known(self) -> bool:
-        """Return False if a subclass's own operation, or a disk fault, may have undone updates."""
+        """Return False if a subclass's own update, or a disk fault, may have undone updates."""
+        if self._has_queued_update or self._has_own_write:
+            return False
         disks = (node.disk for node in self._replicas.values() if node.disk is not None)
         has_lost_data = any("data" in lost for disk in disks for lost in disk.lost_by_restart)
         return not has_lost_data and all(map(self._is_monitored, self._cluster.history))
@@ -157,13 +166,21 @@ class OperationMonitor:
             return
         self._open_new_calls()
         node = self._replicas[name]
-        data = self._latest_data[name] = node.process.data
+        data, queues = node.process.data, _queues(node.process)
+        updates = []
         for call in self._open_calls[name]:
             if call.record.completed_us in (None, self._cluster.now):
                 call.steps += 1
                 call.clock_us = min(call.clock_us, node.local_time())
                 if data is not call.states[-1]:
                     call.states.append(data)
+                if not isinstance(call.record.call, Read):
+                    updates.append(call)
+        if queues != self._latest_queues[name] and any(len(call.states) == 1 for call in updates):
+            self._has_queued_update = True
+        if not updates and _has_written(name, self._latest_data[name], data):
+            self._has_own_write = True  # as when a replica resolves a conflict between siblings
+        self._latest_data[name], self._latest_queues[name] = data, queues
 
     def _open_new_calls(self) -> None:
         history = self._cluster.history
@@ -195,6 +212,8 @@ class OperationMonitor:
         data_type = _DATA_TYPES.get(kind, ())
         if not states or not all(isinstance(state, data_type) for state in states):
             return  # a subclass has a data type of its own
+        if self._has_queued_update:
+            return
         self.compared += 1
         has_waited = call.steps > 1
         match call.record.call, states[0]:
@@ -256,6 +275,21 @@ class OperationMonitor:
                 self._written.append((state, call.record))
                 return ""
         return f"the register holds {states[-1].value!r}, which has no later timestamp"
+
+
+def _queues(process: Any) -> list[object]:
+    """Return the collections in the fields that a subclass has added."""
+    inherited = spec_of(Convergent if isinstance(process, Convergent) else Commutative).fields
+    added = (name for name in spec_of(type(process)).fields if name not in inherited)
+    values = (getattr(process, name) for name in added)
+    return [value for value in values if isinstance(value, tuple | frozenset | Log | Map)]
+
+
+def _has_written(node: NodeId, before: object, after: object) -> bool:
+    """Return whether a replica's step has written to a multi-value register."""
+    if not (isinstance(before, Siblings) and isinstance(after, Siblings)):
+        return False
+    return before.written.seen.next_dot(node) != after.written.seen.next_dot(node)
 
 
 def _timestamp(register: LastWrite) -> tuple[int, NodeId]:

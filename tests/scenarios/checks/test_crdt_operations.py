@@ -181,3 +181,83 @@ def test_register_may_ignore_a_write_with_an_earlier_timestamp():
     result = run(Convergent, "last-write", WRITES, clocks={"n2": {"offset": "1s"}})
     assert result.verdict == "ok"
     assert result.cluster.nodes["n1"].process.data.value == "a"
+
+
+@sb.timer
+class BatchDue:
+    pass
+
+
+@sb.process(clock=True)
+class AnswersInBatches(Convergent):
+    queue: tuple = sb.volatile(())
+
+    @sb.on_operation(Add)
+    def enqueue(self, ctx, id, op):
+        self.queue = (*self.queue, (id, op))
+        ctx.set_timer(BatchDue(), after=50 * sb.MS)
+
+    @sb.on_timer(BatchDue)
+    def apply_batch(self, ctx, t):
+        for id, op in self.queue:
+            self.increment_or_add_item(ctx, id, op)
+        self.queue = ()
+
+
+@sb.process(clock=True)
+class WritesBehind(Convergent):
+    queue: tuple = sb.durable(())
+
+    @sb.on_operation(Add)
+    def enqueue(self, ctx, id, op):
+        self.queue = (*self.queue, op.item)
+        ctx.set_timer(BatchDue(), after=50 * sb.MS)
+        ctx.reply(id, sb.ok())
+
+    @sb.on_timer(BatchDue)
+    def apply_batch(self, ctx, t):
+        for item in self.queue:
+            self.merge_into_local_state(self.data.added(self.me, item))
+        self.queue = ()
+
+
+@sb.process(clock=True)
+class ResolvesSiblings(Convergent):
+    def merge_into_local_state(self, change):
+        super().merge_into_local_state(change)
+        if self.me == "n1" and len(self.data.value) > 1:
+            super().merge_into_local_state(self.data.write_delta(self.me, max(self.data.value)))
+
+
+@pytest.mark.parametrize(
+    ("protocol", "kind", "workload"),
+    [
+        (AnswersInBatches, "last-write", [ADD, ADD_B]),
+        (AnswersInBatches, "siblings", [ADD, ADD_B]),
+        (WritesBehind, "set", [ADD, ADD_B]),
+        (ResolvesSiblings, "siblings", [ADD, call(10, "n2", "Add", item="b")]),
+    ],
+)
+def test_subclass_may_batch_updates_or_resolve_conflicts(protocol, kind, workload):
+    result = run(protocol, kind, workload).verdict
+    assert result.verdict == "ok", result.why
+
+
+@sb.process(clock=True)
+class CountsRemovals(Convergent):
+    removals: int = sb.volatile(0)
+    last_items: tuple = sb.volatile(())
+
+    @sb.on_operation(Add)
+    def increment_or_add_item(self, ctx, id, op):
+        self.last_items = (op.item,)
+        super().increment_or_add_item(ctx, id, op)
+
+    @sb.on_operation(Remove)
+    def remove_item(self, ctx, id, op):
+        self.removals += 1
+        ctx.reply(id, sb.ok(True))
+
+
+def test_field_that_queues_no_update_excuses_nothing():
+    assert run(CountsRemovals, "set", [ADD, REMOVE]).verdict.rule == "crdt-operations"
