@@ -85,6 +85,8 @@ def _missing_effect(run: RunResult, record: OperationRecord) -> str | None:
         return None if _has_led_since(run, record, call.to) else f"{call.to} did not become leader"
     assert record.outcome is not None
     index = record.outcome.value
+    if not isinstance(index, int):
+        return f"it returned {index!r} instead of the snapshot's last index"
     if _has_snapshot(run, record.node, index):
         return None
     return f"it has no snapshot at the index that it returned, {index}"
@@ -137,11 +139,11 @@ def _has_led_since(run: RunResult, record: OperationRecord, target: str) -> bool
     return target_term >= asked_term
 
 
-def _has_snapshot(run: RunResult, server: str, index: object) -> bool:
+def _has_snapshot(run: RunResult, server: str, index: int) -> bool:
     """Return whether a server has had a snapshot that includes ``index``. 0 needs none."""
     taken = (
         seen.index
         for _, node, seen, _ in run.observations
         if node == server and isinstance(seen, SnapshotTaken)
     )
-    return isinstance(index, int) and index <= max(taken, default=0)
+    return index <= max(taken, default=0)

@@ -7,12 +7,10 @@ no results for updates. `KeyValueStore` returns the new string, though. If a ser
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.protocols.machines import MACHINES, counter, kv, lock
-from splitbrain.protocols.spec import spec_of
 from splitbrain.sim.check.linearizable import MODELS, Call, Model
 
 if TYPE_CHECKING:
@@ -40,7 +38,8 @@ def model_for_run(run: RunResult, model: Model) -> Model:
     )
     if not has_blank_result:  # keep the built-in model, for which there are faster checkers
         return model
-    states = (value for node in run.cluster.nodes.values() for value in _state_of(node.process))
+    nodes = run.cluster.nodes.values()
+    states = (getattr(node.process, field) for node in nodes for field in node.spec.fields)
     if any(isinstance(value, MACHINES[model.name]) for value in states):
         return requiring_results(model)
     return model
@@ -60,14 +59,3 @@ def requiring_results(model: Model) -> Model:
         return is_legal, after
 
     return replace(model, step=step)
-
-
-def _state_of(process: Any) -> Iterator[object]:
-    """Yield the values of the state fields of a process, and of its inner processes."""
-    spec = spec_of(type(process))
-    for field in spec.fields:
-        value = getattr(process, field)
-        if field in spec.inner:
-            yield from _state_of(value)
-        else:
-            yield value

@@ -111,6 +111,24 @@ def test_all_agree_fails_exactly_if_an_ignored_call_changes_the_final_group():
     assert seen == {True, False}
 
 
+@sb.operation
+class Describe:
+    pass
+
+
+@sb.process
+class HasOwnOperation(IgnoresOddCalls):
+    @sb.on_operation(Describe)
+    def describe(self, ctx, id, op):
+        ctx.reply(id, sb.ok())
+
+
+def test_earlier_operation_of_a_subclass_does_not_excuse_an_ignored_leave():
+    workload = [call(100, "n1", "Describe"), call(200, "n1", "Leave")]
+    verdict = run(HasOwnOperation, ALL_AGREE, workload, parameters=FAST).verdict
+    assert "although it acknowledged Leave" in verdict.why
+
+
 def test_wiped_disk_may_undo_a_leave():
     faults = [{"at": "500ms", "for": "100ms", "crash": "n1"}]
     faults.append({"at": "550ms", "disk": "n1", "fault": "wipe"})
@@ -191,3 +209,29 @@ def test_strict_model_accepts_none_exactly_where_the_machine_returns_it(name):
         assert not is_rejected(records), records
         records[-1].outcome = sb.ok()
         assert is_rejected(records) == (result is not None), records
+
+
+# -- eventual -----------------------------------------------------------------------------------
+
+
+@sb.process
+class IgnoresOverwrites:
+    value: object = sb.durable(None)
+
+    @sb.on_operation(kv.Get, kv.Put)
+    def serve(self, ctx, id, op):
+        if isinstance(op, kv.Put) and self.value is None:
+            self.value = op.value
+        ctx.reply(id, sb.ok(self.value if isinstance(op, kv.Get) else None))
+
+
+@pytest.mark.parametrize(("start", "verdict"), [("50ms", "ok"), ("300ms", "violated")])
+def test_overwrite_must_win_only_if_no_fault_kept_the_first_write_from_spreading(start, verdict):
+    workload = [call(10, "n1", "Put", key="k", value=1), call(500, "n1", "Put", key="k", value=2)]
+    workload += [call(at_ms, "n1", "Get", key="k") for at_ms in (1000, 1100)]
+    check = {"eventual": {"model": "kv", "within": "100ms"}}
+    faults = [{"at": start, "until": "600ms", "crash": "n2"}]
+    result = run(IgnoresOverwrites, check, workload, faults=faults)
+    assert result.verdict.verdict == verdict
+    checked = sb.check_history(result, "kv", consistency="eventual", within="100ms")
+    assert checked.verdict.verdict == verdict
