@@ -79,8 +79,8 @@ def _would_observe_effect(run: RunResult, record: OperationRecord) -> bool:
 def _missing_effect(run: RunResult, record: OperationRecord) -> str | None:
     call = record.call
     if isinstance(call, ChangeMembership):
-        is_made = any(_fulfils(one, call) for one in _configurations_since(run, record))
-        return None if is_made else "no configuration with that change was committed"
+        is_made = any(_fulfils(one, call) for one in _configurations_during(run, record))
+        return None if is_made else "no configuration with that change was committed yet"
     if isinstance(call, TransferLeadership):
         return None if _has_led_since(run, record, call.to) else f"{call.to} did not become leader"
     assert record.outcome is not None
@@ -92,12 +92,13 @@ def _missing_effect(run: RunResult, record: OperationRecord) -> str | None:
     return f"it has no snapshot at the index that it returned, {index}"
 
 
-def _configurations_since(run: RunResult, record: OperationRecord) -> Iterator[Configuration]:
-    """Yield the committed configuration at a call's start, since it may suffice, and later ones."""
+def _configurations_during(run: RunResult, record: OperationRecord) -> Iterator[Configuration]:
+    """Yield the committed configuration at a call's start, and those up to its answer."""
+    answered_us = record.completed_us or 0
     changes = [
         (at_us, seen)
         for at_us, _, seen, _ in run.observations
-        if isinstance(seen, ConfigurationChanged)
+        if isinstance(seen, ConfigurationChanged) and at_us <= answered_us
     ]
     # A server that restarts or catches up observes old configurations again.
     first_index = max(
@@ -112,7 +113,8 @@ def _configurations_since(run: RunResult, record: OperationRecord) -> Iterator[C
 def _fulfils(configuration: Configuration, call: ChangeMembership) -> bool:
     if not call.changes:
         return not configuration.is_joint
-    last_by_node = {change.node: change for change in call.changes if change.node}
+    changes = (change for change in call.changes if isinstance(change, Change))
+    last_by_node = {change.node: change for change in changes if change.node}
     return all(_is_made(configuration, change) for change in last_by_node.values())
 
 

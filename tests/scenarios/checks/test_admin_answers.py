@@ -82,6 +82,17 @@ def test_change_that_is_already_made_needs_no_new_configuration():
     assert run_calls(OnlyAcknowledges, change({"add": "n1"})).verdict != "violated"
 
 
+class AcknowledgesBeforeTheCommit(RaftServer):
+    def propose_change(self, ctx, asker, change):
+        self.propose(ctx, change)
+        send_admin_outcome(ctx, asker, sb.ok())
+
+
+def test_change_must_be_committed_before_it_is_acknowledged():
+    run = run_calls(AcknowledgesBeforeTheCommit, change({"remove": "n4"}))
+    assert run.verdict.obligation == TAKES_EFFECT
+
+
 class NeverReportsChanges(RaftServer):
     def propose_change(self, ctx, asker, change):
         self.propose(ctx, change)
