@@ -56,6 +56,19 @@ class NeverAcknowledges(TwoPhaseCommit):
             super().send_or_handle_locally(ctx, node, message)
 
 
+class BacksOffForEver(NeverAcknowledges):
+    def resend_decision(self, ctx, t):
+        super().resend_decision(ctx, t)
+        ctx.set_timer(t, after=25 * sb.SECOND)
+
+
+class GivesUpResending(NeverAcknowledges):
+    """Keeps each decision, and leaves it to the participants to inquire."""
+
+    def resend_decision(self, ctx, t):
+        pass
+
+
 class TakesTwoKeys(TwoPhaseCommit):
     """A correct design that limits the size of a transaction."""
 
@@ -179,12 +192,15 @@ def test_read_only_transaction_must_commit_after_a_restart():
     assert "cannot commit a read-only transaction on n2/a, n3/a," in violations(run)["recovers"]
 
 
-def test_decision_that_is_resent_for_ever_is_violated():
-    run = sb.run(scenario_of(NeverAcknowledges), trace=False)
+@pytest.mark.parametrize("protocol", [NeverAcknowledges, BacksOffForEver])
+def test_decision_that_is_resent_for_ever_is_violated(protocol):
+    run = sb.run(scenario_of(protocol), trace=False)
     assert "n1 still sends Decide for the finished transaction T1 " in violations(run)["recovers"]
 
 
-@pytest.mark.parametrize("protocol", [TakesTwoKeys, AnnouncesHorizon, AcknowledgesLate])
+@pytest.mark.parametrize(
+    "protocol", [TakesTwoKeys, AnnouncesHorizon, AcknowledgesLate, GivesUpResending]
+)
 def test_correct_variant_passes_without_a_caveat(protocol):
     run = sb.run(scenario_of(protocol), trace=False)
     assert run.passed and run.is_recovery_probed and not run.caveats
