@@ -4,7 +4,8 @@ A path consists of keys and zero-based list indexes joined by dots (``faults.0.f
 also be addressed by its id (``checks.strong-completeness.bound``). Only keys that are valid in a
 scenario file can be set. Both names of a protocol parameter address the same setting.
 
-Beside ``auto``, a check need not be listed to have an option set.
+Beside ``auto``, a check need not be listed to have an option set. Nor need ``recovers``, which
+is implicit beside any check.
 
 A bare name such as ``timeout``, which is no key of a scenario, stands for the only parameter or
 link setting of that name. ``traffic`` is not searched: for Raft, ``timeout`` would then silently
@@ -210,8 +211,9 @@ def _locate(raw: Raw, dotted: str) -> tuple[Any, Path]:
     # The keys of draw are themselves paths.
     max_splits = 1 if dotted.startswith("draw.") else -1
     *parents, last = dotted.split(".", max_splits)
-    if parents[:1] == ["checks"] and has_auto(raw.get("checks")):
-        _list_beside_auto(raw, parents[1:])
+    is_implicit = parents == ["checks", "recovers"] and isinstance(raw.get("checks"), list)
+    if is_implicit or (parents[:1] == ["checks"] and has_auto(raw.get("checks"))):
+        _list_check(raw, parents[1:])
     for step in parents:
         if path[:-1] == ("checks",) and step == check_id(raw["checks"][path[-1]]):
             continue  # a check's id after its index is redundant
@@ -221,8 +223,8 @@ def _locate(raw: Raw, dotted: str) -> tuple[Any, Path]:
     return container, (*path, _resolve_segment(raw, container, path, last))
 
 
-def _list_beside_auto(raw: Raw, steps: list[str]) -> None:
-    """List the check whose option a path names, so that it overrides only that option of auto."""
+def _list_check(raw: Raw, steps: list[str]) -> None:
+    """List the check whose option a path names, so that only that option is overridden."""
     name = next(iter(steps), "")
     is_named = bool(name) and not name.isdigit()
     if raw["checks"] == AUTO:
