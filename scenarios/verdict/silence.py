@@ -10,6 +10,9 @@ make such calls again. If they stay unanswered for the bound of ``recovers``, th
 
 Under ``auto``, a type of operation that is always refused is treated in the same way.
 
+A subclass may wait for more nodes than its bundled class does, as one that writes to all replicas.
+So the longer runs leave out the faults that last, unless ``tolerates`` demands service under them.
+
 Faults can wedge a correct protocol too, as one lost message wedges Ricart and Agrawala's. The
 subclass may then merely have drawn other random numbers than the controls, so it must also be
 silent with most of several other seeds.
@@ -67,6 +70,9 @@ _SILENT_REPETITIONS = 5
 _MARGIN = 4
 _TICKS = 256  # the steps of a wait
 _TICKS_PER_ATTEMPT = 16
+_ALLOW_SILENCE = (
+    f"If that is correct, put {SWITCH_OFF} in `checks`, or pass `--set checks.recovers.bound=off`"
+)
 
 Calls = list[OperationRecord]
 
@@ -91,6 +97,7 @@ class Silence(Experiment):
         suspects: The calls that are overdue, or whose type was always refused.
         must_succeed: The types for which a refusal is no service.
         end_us: When the run ended, before any extension in place.
+        left_out: The lasting faults that need not be tolerated, by their place in the plan.
     """
 
     name = "silence"
@@ -99,14 +106,13 @@ class Silence(Experiment):
     suspects: Calls
     must_succeed: set[type]
     end_us: int
+    left_out: set[int]
 
     @classmethod
     def owed_by(cls, run: RunResult) -> Self | None:
         """Return the experiment if a subclass has left calls unserved at nodes that are running."""
         scenario = run.scenario
         if not (_is_checked(run) and any(map(_is_subclass, scenario.kinds.classes))):
-            return None
-        if _is_excused_by_lasting_faults(run):
             return None
         calls = [call for call in received_calls(run) if _has_control(scenario, call)]
         refused = [
@@ -119,7 +125,8 @@ class Silence(Experiment):
             return None
         # An extension in place would complete the records themselves.
         suspects = [replace(call) for call in suspects]
-        return cls(suspects, {type(call.call) for call in refused}, run.end_us)
+        must_succeed = {type(call.call) for call in refused}
+        return cls(suspects, must_succeed, run.end_us, _untolerated_faults(run))
 
     def perform(self, run: RunResult, simulator: Simulator) -> Outcome:
         """Make the calls again in longer runs, and record a violation in ``run`` if it is one."""
@@ -135,12 +142,14 @@ class Silence(Experiment):
         bound_us = max(
             tolerance.default_bound_us(scenario), recovers.listed_bound_us(scenario) or 0
         )
-        own = self._try(simulator, scenario, run.seed, bound_us, simulator.plan)
+        kept = (fault for index, fault in enumerate(run.initial_plan) if index not in self.left_out)
+        again = replace(scenario, faults=Plan(tuple(kept)), nemesis=None)
+        plan = again.faults if self.left_out else simulator.plan
+        own = self._try(simulator, scenario, run.seed, bound_us, plan)
         silent = _repeatedly_unserved(own)
         if not silent:
             return Outcome("in a longer run, the calls are served")
 
-        again = replace(scenario, faults=run.initial_plan, nemesis=None)
         control = as_bundled(again)
         served: set[type] = set()
         for seed in range(run.seed, run.seed + _CONTROLS):
@@ -250,13 +259,17 @@ class Silence(Experiment):
         kinds = {type(call.call) for call in calls}
         classes = [cls for cls in scenario.kinds.classes if _is_subclass(cls)]
         name = classes[0].__name__ if len(classes) == 1 else "the changed protocol"
+        absent = "loss or lasting faults" if self.left_out else "loss"
         evidence = (
-            f"{_describe(calls)}, even in a run that goes on for {format_duration(bound_us)} after "
-            f"the faults, without loss: {recovers.describe_calls(run, calls)}. The bundled class "
+            f"{_describe(calls)}, even if the run goes on for another {format_duration(bound_us)} "
+            f"without {absent}: {recovers.describe_calls(run, calls)}. The bundled class "
             "serves such calls in this scenario"
         )
         if unanswered:
-            why = f"{name} gives no answer to {evidence}. If that is correct, add {SWITCH_OFF}"
+            answered = {(call.node, type(call.call)) for call in run.history if is_answered(call)}
+            if any((call.node, type(call.call)) in answered for call in calls):
+                evidence = f"some calls of {evidence}"
+            why = f"{name} gives no answer to {evidence}. {_ALLOW_SILENCE}"
         else:
             why = f"{name} always refuses {evidence}. {recovers.allow_refusal(scenario, kinds)}"
         nodes = dict.fromkeys(call.node for call in calls)
@@ -310,11 +323,16 @@ def _is_checked(run: RunResult) -> bool:
     return not (is_off or is_violated(run))
 
 
-def _is_excused_by_lasting_faults(run: RunResult) -> bool:
-    """Return whether a Raft need not tolerate the faults that last, as with flexible quorums."""
-    if not (is_raft(run.scenario) and any(record.acted for record in lasting_records(run))):
-        return False
-    return isinstance(tolerance.final_core(run), tolerance.Exemption)
+def _untolerated_faults(run: RunResult) -> set[int]:
+    """Return the places in the plan of the faults that last, unless ``tolerates`` covers them."""
+    lasting = {record.index for record in lasting_records(run) if record.acted}
+    if not lasting or tolerance.demands_commits(run.scenario):
+        return set()
+    if is_raft(run.scenario):
+        is_tolerated = isinstance(tolerance.final_core(run), tolerance.Core)
+    else:
+        is_tolerated = tolerance.tolerance_of(run) != tolerance.NONE
+    return set() if is_tolerated else lasting
 
 
 def _is_subclass(cls: type) -> bool:

@@ -54,6 +54,28 @@ class LosesFirstCalls(Convergent):
             super().increment_or_add_item(ctx, id, op)
 
 
+@sb.message
+class Probe:
+    id: int
+    is_echo: bool = False
+
+
+@sb.process
+class WaitsForLastPeer(Convergent):
+    """Blocks by design while that peer is down."""
+
+    def increment_or_add_item(self, ctx, id, op):
+        self.merge_into_local_state(self.data.added(self.me, op.item))
+        ctx.send(self.peers[-1], Probe(id))
+
+    @sb.on(Probe)
+    def receive_probe(self, ctx, src, m):
+        if m.is_echo:
+            ctx.reply(m.id, sb.ok())
+        else:
+            ctx.send(src, Probe(m.id, is_echo=True))
+
+
 class GrowOnly(Convergent):
     def remove_item(self, ctx, id, op):
         ctx.reply(id, sb.fail("this set only grows"))
@@ -115,7 +137,7 @@ def test_node_that_stops_answering_after_a_restart_is_silent():
     restart = {"at": "350ms", "for": "10ms", "crash": "n1"}
     result = run(replicas(DeafAfterRestart, faults=[restart]))
     assert dict(result.checks)["recovers"] == "violated"
-    assert "DeafAfterRestart gives no answer to add at n1" in result.verdict.why
+    assert "DeafAfterRestart gives no answer to some calls of add at n1" in result.verdict.why
 
 
 @pytest.mark.parametrize(("losses", "verdict"), [(1, "ok"), (2, "violated")])
@@ -128,6 +150,28 @@ def test_one_lost_reply_is_no_silence(losses, verdict):
 
 def test_call_that_is_never_answered_is_repeated():
     assert run(replicas(LosesCalls, parameters={"lost": ["a2"]})).verdict == "violated"
+
+
+N3_STAYS_DOWN = {"nodes": 3, "faults": [{"at": "50ms", "crash": "n3"}]}
+
+
+@pytest.mark.parametrize(
+    ("recovers", "verdict"),
+    [
+        ([], "ok"),
+        ([{"recovers": {"tolerates": "none"}}], "ok"),
+        ([{"recovers": {"tolerates": "minority"}}], "violated"),
+    ],
+)
+def test_subclass_may_block_under_a_lasting_fault_that_it_need_not_tolerate(recovers, verdict):
+    result = run(replicas(WaitsForLastPeer, **N3_STAYS_DOWN, checks=["converged", *recovers]))
+    assert result.verdict == verdict
+    assert result.conclusion.outcomes["silence"].status == "performed"
+
+
+def test_lasting_fault_excuses_no_silence_that_it_has_not_caused():
+    result = run(replicas(LosesCalls, **N3_STAYS_DOWN, parameters={"lost": ["a2"]}))
+    assert "without loss or lasting faults" in result.verdict.why
 
 
 STARVED_CLIENT = {
@@ -207,6 +251,12 @@ def test_silence_is_shrunk():
 
 def test_switching_recovers_off_allows_silence():
     assert run(MUTE_RUMOR, checks=["auto", {"recovers": {"bound": "off"}}]).passed
+
+
+def test_printed_option_allows_silence_where_recovers_is_not_listed():
+    scenario = replicas(LosesCalls, parameters={"lost": ["a2"]})
+    path, value = re.search("pass `--set (.*?)=(.*?)`", run(scenario).verdict.why).groups()
+    assert run(scenario, **{path: value}).passed
 
 
 # -- a type that is always refused ----------------------------------------------------------------
