@@ -33,7 +33,8 @@ draw:
       - {}
       - {nodes: 7, parameters.max_suspicion_multiplier: 2, parameters.confirmations: 1,
          checks.0: {eventually-perfect: {bound: 24s}}}
-      - {nodes: 4, parameters.suspicion: 2, checks.0: {eventually-perfect: {bound: 12s}}}
+      # Two rounds of three probes, and six times the shortest suspicion if nobody confirms it.
+      - {nodes: 4, parameters.suspicion: 2, checks.0: {eventually-perfect: {bound: 18s}}}
       - {parameters.slow_suspicion: false, parameters.max_awareness: 4,
          checks.0: {eventually-perfect: {bound: 16s}}}
       - {parameters.probe: false, parameters.confirmations: 0, parameters.exchange: 1s,
