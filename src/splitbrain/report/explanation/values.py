@@ -155,7 +155,7 @@ def _fit(value: Any, width: int, subject: Subject, detail: Detail) -> str:
     elif name:
         opening = f"{name}("
         closing = ")"
-        parts = _fields(value, detail)
+        parts = _fields(value, subject, detail)
         if not parts:
             return name
     else:
@@ -182,15 +182,34 @@ def _fit_scalar(value: Any, width: int) -> str:
     return f"{head}…{tail}"
 
 
-def _fields(value: dict[str, Any], detail: Detail) -> list[_Part]:
+def _fields(value: dict[str, Any], subject: Subject, detail: Detail) -> list[_Part]:
     """Return the fields of an object that a level of detail shows."""
     if detail == "bare":
         return []
+    if detail == "flat":
+        value = _with_contents_for_times(value, subject)
     return [
         _Part(name, f"{name}=", part)
         for name, part in value.items()
         if name != "$" and part != "" and (detail == "full" or _is_scalar(part))
     ]
+
+
+def _with_contents_for_times(value: dict[str, Any], subject: Subject) -> dict[str, Any]:
+    """Give the room of an object's timestamps to the class names of the objects that it holds.
+
+    A log entry then reads ``Entry(term=1, command=Put)``, and not ``Entry(term=1, time_us=209)``.
+    """
+    times = [
+        name
+        for name, part in value.items()
+        if name.endswith("_us") and concerns(part, subject, name) <= INCIDENTAL
+    ]
+    contents = {name: _unwrap(part) for name, part in value.items() if type_name(part)}
+    classes = {name: {"$": part["$"]} for name, part in contents.items() if type_name(part)}
+    if not (times and classes):
+        return value
+    return {name: part for name, part in (value | classes).items() if name not in times}
 
 
 def _fit_parts(
