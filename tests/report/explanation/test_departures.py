@@ -11,7 +11,7 @@ from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.protocols.detectors.heartbeat import BeatDue, Heartbeat, PushHeartbeat
 from splitbrain.report import explanation as explaining
 from splitbrain.report.explanation import explain, without_reruns
-from splitbrain.report.explanation.departures import search
+from splitbrain.report.explanation.departures import reruns, search
 from splitbrain.report.explanation.departures.overrides import Subclass
 from splitbrain.report.explanation.departures.shadow import Shadow, Stopped
 from splitbrain.report.explanation.model import Explanation
@@ -115,6 +115,66 @@ class Sluggish(Chatty):
     interval_us = 9_000_000
 
 
+def without_wraps(method):
+    def wrapper(*arguments):
+        return method(*arguments)
+
+    return wrapper
+
+
+class Decorated(PushHeartbeat):
+    @without_wraps
+    def receive_heartbeat(self, ctx, src, m):
+        if m.generation == 1:  # decorated
+            super().receive_heartbeat(ctx, src, m)
+
+    @without_wraps
+    def disseminate_heartbeat(self, ctx):
+        super().disseminate_heartbeat(ctx)
+
+
+class WatchesOnePeer(PushHeartbeat):
+    @property
+    def monitored_peers(self):
+        return self.peers[:1]
+
+
+class CommitsAlone(RaftServer):
+    def advance_commit_index(self, ctx):
+        self.commit_to(ctx, self.last_index)  # commits alone
+
+
+def test_methods_are_told_apart_under_a_decorator_that_hides_their_names():
+    departure = explain(run_of(Decorated)).departure
+    assert (departure.method, marker(departure)) == ("receive_heartbeat", "decorated")
+
+
+def test_omitted_entry_is_not_one_that_both_classes_add():
+    departure = explain(run_of(WatchesOnePeer, faults=[{"at": "3s", "crash": "n3"}])).departure
+    assert "adds no watched[n3]" in departure.did
+
+
+@pytest.mark.parametrize("is_confirmed", [True, False])
+def test_short_rerun_guides_the_search_but_only_a_whole_one_shows_a_cause(
+    is_confirmed, monkeypatch
+):
+    simulate = reruns.Reruns._simulate
+    were_short = []
+
+    def recording(self, takeover, *, is_short=False):
+        were_short.append(is_short)
+        return simulate(self, takeover, is_short=is_short) and is_confirmed
+
+    monkeypatch.setattr(reruns.Reruns, "_simulate", recording)
+    run = run_of(CommitsAlone, faults=[], checks=["replicated-log"], duration="1s")
+    departure = explain(run).departure
+    assert were_short == [True, False]
+    if is_confirmed:
+        assert (marker(departure), departure.is_cause) == ("commits alone", True)
+    else:
+        assert departure is None
+
+
 def test_omitted_timer_is_shown_with_its_step_and_line():
     explanation = explain(run_of(MuteOnRestart))
     departure = explanation.departure
@@ -189,7 +249,7 @@ def test_helper_of_a_bundled_handler_is_shown_for_a_stall_that_an_experiment_fou
 
 
 def test_departure_is_only_a_difference_if_no_rerun_is_affordable(monkeypatch):
-    monkeypatch.setattr(search, "MAX_RERUN_STEPS", 10)
+    monkeypatch.setattr(reruns, "MAX_RERUN_STEPS", 10)
     departure = explain(run_of(MuteOnRestart)).departure
     assert (marker(departure), departure.is_cause) == ("mutes", False)
     assert departure.heading.startswith("Difference")

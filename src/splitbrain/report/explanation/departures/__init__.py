@@ -6,7 +6,8 @@ what the bundled class would have done in each of them. Read the modules in this
 
 * `shadow` repeats the run, and collects the steps in which the two classes differ.
 * `overrides` builds the class in which one of the user's methods is undone.
-* `search` lets the bundled class take over at such steps, to find the one that matters.
+* `reruns` lets the bundled class take over at such a step.
+* `search` chooses those takeovers, to find the step that matters.
 * `changed_lines` finds the method and the line that made a step differ.
 * `wording` puts the difference into words.
 """

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import inspect
 from collections.abc import Iterator
+from contextlib import suppress
+from types import FunctionType
 from typing import Any, NamedTuple
 
 from splitbrain._compat.inspection import function_of
@@ -50,7 +52,7 @@ class Subclass:
             if owner not in self.bundled.__mro__:
                 for name, member in vars(owner).items():
                     if function := function_of(member):
-                        yield Method(owner, name, function)
+                        yield Method(owner, name, _undecorated(function, name))
 
     def _is_override(self, method: Method) -> bool:
         is_handler = hasattr(vars(method.owner)[method.name], "__handles__")
@@ -73,6 +75,23 @@ class Subclass:
                 skipping = type(self.cls.__name__, (self.cls, skipping), {})
             self._undone[method] = skipping
         return self._undone[method]
+
+
+def _undecorated(function: FunctionType, name: str) -> FunctionType:
+    """Return the method ``name`` from within decorators that do not use `functools.wraps`.
+
+    Their wrapper has none of its lines, and has the same code for every method that it wraps.
+    """
+    reached = [function]
+    for candidate in reached:
+        if candidate.__code__.co_name == name:
+            return candidate
+        for cell in candidate.__closure__ or ():
+            with suppress(ValueError):  # the cell is empty
+                enclosed = cell.cell_contents
+                if inspect.isfunction(enclosed) and enclosed not in reached:
+                    reached.append(enclosed)
+    return function
 
 
 class _Inherited:

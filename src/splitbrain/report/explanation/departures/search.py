@@ -15,11 +15,10 @@ from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
 from collections import Counter
-from collections.abc import Hashable, Iterator
+from collections.abc import Callable, Hashable, Iterator
 from contextlib import suppress
-from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from splitbrain.report.explanation.departures.changed_lines import (
     Statement,
@@ -31,6 +30,7 @@ from splitbrain.report.explanation.departures.overrides import (
     Subclass,
     is_subclass_of_bundled,
 )
+from splitbrain.report.explanation.departures.reruns import PATIENCE, Reruns
 from splitbrain.report.explanation.departures.shadow import (
     Behaviour,
     Position,
@@ -38,30 +38,19 @@ from splitbrain.report.explanation.departures.shadow import (
     Shadow,
     Stopped,
     Takeover,
-    TakingOver,
 )
-from splitbrain.report.explanation.same_failure import Failure
-from splitbrain.scenarios.checks import recovers
-from splitbrain.scenarios.checks.violation_kinds import failures
-from splitbrain.scenarios.runner import ScenarioSimulator, repeat_run
-from splitbrain.scenarios.verdict.conclusion import check_with
-from splitbrain.scenarios.verdict.table import EXPERIMENTS
+from splitbrain.scenarios.runner import repeat_run
 
 if TYPE_CHECKING:
     from splitbrain.report.explanation.witness import Witness
     from splitbrain.report.trace_index import LazyEvents
-    from splitbrain.scenarios.model import Scenario
     from splitbrain.scenarios.runs.result import RunResult
     from splitbrain.sim.cluster import Cluster
 
 _EARLIER_EVENTS = 10_000  # compared before a violation, or before a deadline began to count
 _EVENTS_OF_EXTENSION = 2_000
 MAX_COMPARED_STEPS = 15_000
-MAX_RERUN_STEPS = 50_000  # of all takeovers together
-_MAX_RERUNS = 16
 _MIN_PERSISTENT_STEPS = 3
-# The bundled class serves again well within this part of the time that a deadline allows.
-_PATIENCE = 8
 
 
 class Finding(NamedTuple):
@@ -90,7 +79,7 @@ def find_departure(run: RunResult, witness: Witness, events: LazyEvents) -> Find
     shadow = _compare(run, subclasses, events, calm_us, witness.time_us)
     if shadow is None or not shadow.differing:
         return None
-    reruns = _Reruns(run, witness, subclasses, calm_us)
+    reruns = Reruns(run, witness, subclasses, calm_us)
     is_cut_short = shadow.is_stopped and shadow.position.time_us <= witness.time_us
     uncompared = shadow.position if is_cut_short or run.error is not None else None
     return _Search(shadow, witness, reruns, calm_us).find(uncompared)
@@ -128,76 +117,10 @@ def _compare(
     return shadows[-1] if is_repeated else None
 
 
-class _Simulator(ScenarioSimulator):
-    """Applies ``prepare`` to the further runs of experiments too, since it changes the events."""
-
-    def run_variant(self, scenario: Scenario, seed: int, **options: Any) -> RunResult:
-        self.close()
-        is_shown = options.pop("is_shown", False)
-        simulator = self if is_shown else replace(self, plan=options.pop("plan", None))
-        return ScenarioSimulator.run_variant(simulator, scenario, seed, is_shown=True, **options)
-
-
-class _Reruns:
-    """Repeats a failed run with takeovers, until the budget is spent."""
-
-    def __init__(
-        self, run: RunResult, witness: Witness, subclasses: dict[type, Subclass], calm_us: int
-    ) -> None:
-        self._run = run
-        self._subclasses = subclasses
-        self._failure = Failure(run, witness.kind)
-        self._end_us = run.startup_us + run.scenario.duration_us
-        self._is_extended = run.probe is not None or witness.check == recovers.NAME
-        self._patience_us = max((witness.time_us - calm_us) // _PATIENCE, run.scenario.duration_us)
-        self._steps_left = MAX_RERUN_STEPS
-        self._outcomes: dict[Takeover, bool | None] = {}
-
-    def is_in_time(self, takeover: Takeover) -> bool | None:
-        """Return whether a takeover prevents the failure, or None if the budget is spent."""
-        if takeover not in self._outcomes:
-            if len(self._outcomes) >= _MAX_RERUNS or self._steps_left <= 0:
-                return None
-            self._outcomes[takeover] = self._simulate(takeover)
-        return self._outcomes[takeover]
-
-    def _simulate(self, takeover: Takeover) -> bool | None:
-        run = self._run
-        # A stall would be simulated until its deadline, which is many times as long as the run.
-        give_up_us = max(takeover.start.time_us, self._end_us) + self._patience_us
-
-        def may_go_on(now_us: int) -> bool:
-            self._steps_left -= 1
-            return self._steps_left > 0 and now_us <= give_up_us
-
-        def prepare(cluster: Cluster) -> None:
-            self._failure.limit_checks(cluster)
-            TakingOver(self._subclasses, cluster, takeover, may_go_on)
-
-        simulator = _Simulator(
-            trace=False, plan=run.initial_plan, prepare=prepare, probing="in-place"
-        )
-        extensions = [one for one in EXPERIMENTS if one.is_extension and self._is_extended]
-        scenario = replace(run.scenario, metrics=(), takes_measures=False)
-        try:
-            again = simulator.run_variant(
-                scenario, run.seed, check=partial(check_with, extensions), is_shown=True
-            )
-        except Stopped:
-            return False if self._steps_left > 0 else None
-        # Damage that is already done may surface as the violation of another rule.
-        has_new_failure = not _rules_violated(again) <= _rules_violated(run)
-        return self._failure.is_in(again) is False and not has_new_failure
-
-
-def _rules_violated(run: RunResult) -> set[tuple[str, str]]:
-    return {(kind, violation.rule) for kind, violation in failures(run)}
-
-
 class _Search:
     """Chooses among the differing steps of one run."""
 
-    def __init__(self, shadow: Shadow, witness: Witness, reruns: _Reruns, calm_us: int) -> None:
+    def __init__(self, shadow: Shadow, witness: Witness, reruns: Reruns, calm_us: int) -> None:
         assert shadow.last is not None
         self._witness = witness
         self._reruns = reruns
@@ -217,7 +140,7 @@ class _Search:
             return None
         if self._witness.liveness and (onset := self._find_onset()):
             return onset
-        finding = self._find_last_chance()
+        finding = self._find_last_chance(self._reruns.seems_in_time)
         if finding is None or uncompared is None or finding.step is not self._steps[-1]:
             return finding
         # The takeover has undone the later steps too, and the bug may be among those.
@@ -244,7 +167,7 @@ class _Search:
                 # Undoing a harmless change this early may avoid another bug by chance. It cannot
                 # end a stall that has already begun.
                 starts.insert(
-                    0, self._since(steps, self._calm_us + self._compared_us // _PATIENCE)[0]
+                    0, self._since(steps, self._calm_us + self._compared_us // PATIENCE)[0]
                 )
             takeovers = (Takeover(step.position, override, override) for step in starts)
             if all(map(self._reruns.is_in_time, takeovers)):
@@ -259,8 +182,11 @@ class _Search:
         named = [step for step in steps if step.node in self._witness.nodes]
         return (named or steps)[-1]
 
-    def _find_last_chance(self) -> Finding | None:
-        """Return the last step at which a takeover is in time, or the best guess at it."""
+    def _find_last_chance(self, test: Callable[[Takeover], bool | None]) -> Finding | None:
+        """Return the last step at which a takeover is in time, or the best guess at it.
+
+        ``test`` guides the search. Only a whole rerun makes the step that it finds the cause.
+        """
         steps = self._steps
         in_time, too_late = -1, len(steps)  # indexes; after the last step, nothing is left to undo
         guesses = self._guesses()
@@ -270,7 +196,7 @@ class _Search:
             if index is None:  # the damage is more often recent than old
                 stride *= 4
                 index = max(too_late - stride, (in_time + too_late) // 2)
-            outcome = self._reruns.is_in_time(Takeover(steps[index].position))
+            outcome = test(Takeover(steps[index].position))
             if outcome is None:
                 step = self._nearest(steps[max(0, in_time) : too_late])
                 return _finding(step, self._overrides[step.kind][0], is_cause=False)
@@ -280,7 +206,8 @@ class _Search:
                 too_late = index
         if in_time < 0:  # the bundled methods fail too
             return None
-        return self._blame_one_override(steps[in_time])
+        finding = self._blame_one_override(steps[in_time])
+        return finding or self._find_last_chance(self._reruns.is_in_time)
 
     def _guesses(self) -> Iterator[int]:
         """Yield the indexes around the last step of each kind, beginning with the rarest kind."""
@@ -290,13 +217,15 @@ class _Search:
             yield from (last_indexes[kind], last_indexes[kind] + 1)
 
     def _blame_one_override(self, step: RecordedStep) -> Finding | None:
+        """Return the departure in a step, or None if no whole rerun confirms the step."""
         overrides = acting_overrides(step)
-        if len(overrides) == 1:
-            return _finding(step, overrides[0], is_cause=True)
-        for override in overrides:
-            if self._reruns.is_in_time(Takeover(step.position, at_start=override)):
-                return _finding(step, override, is_cause=True)
-        return _finding(step, overrides[0], is_cause=False)
+        if len(overrides) > 1:
+            for override in overrides:
+                if self._reruns.is_in_time(Takeover(step.position, at_start=override)):
+                    return _finding(step, override, is_cause=True)
+        if not self._reruns.is_in_time(Takeover(step.position)):
+            return None
+        return _finding(step, overrides[0], is_cause=len(overrides) == 1)
 
 
 def _finding(

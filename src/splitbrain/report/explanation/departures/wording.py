@@ -72,7 +72,7 @@ class _Writer:
         if not parts:
             parts = [
                 *self._omissions(missing),
-                *(self._kept(name, other) for name in important + minor),
+                *(self._kept(name, one, other) for name in important + minor),
             ]
         if len(parts) > _MAX_PARTS:
             parts[_MAX_PARTS:] = ["…"]
@@ -80,12 +80,8 @@ class _Writer:
 
     def _changes(self, name: str, one: Behaviour, other: Behaviour) -> list[str]:
         """Describe the changes of a field that only ``one`` makes."""
-        shared = self._differences(name, other)
-        changes = [change for change in self._differences(name, one) if change not in shared]
-        if any(change.part == "keys" for change in shared):  # the entries show the difference
-            changes = [change for change in changes if change.part != "keys"]
         text = partial(Phrase.of, width=_VALUE_WIDTH, subject=self._subject)
-        shown = changes[:_MAX_CHANGES_PER_FIELD]
+        shown = self._own_changes(name, one, other)[:_MAX_CHANGES_PER_FIELD]
         return [
             f"removes {change.name}"
             if change.is_removal and not change.part and change.key is not None
@@ -93,13 +89,20 @@ class _Writer:
             for change in shown
         ]
 
+    def _own_changes(self, name: str, one: Behaviour, other: Behaviour) -> list[Change]:
+        shared = self._differences(name, other)
+        changes = [change for change in self._differences(name, one) if change not in shared]
+        if any(change.part == "keys" for change in shared):  # the entries show the difference
+            return [change for change in changes if change.part != "keys"]
+        return changes
+
     def _differences(self, name: str, after: Behaviour) -> list[Change]:
         old, new = to_json_data(self._before[name]), to_json_data(after.fields[name])
         return list(differences((name, None), name, old, new, self._sets))
 
-    def _kept(self, name: str, other: Behaviour) -> str:
-        """Say what stays of a field that only ``other`` changes."""
-        change = next(iter(self._differences(name, other)), None)
+    def _kept(self, name: str, one: Behaviour, other: Behaviour) -> str:
+        """Say what ``one`` leaves as it is in a field, and ``other`` changes."""
+        change = next(iter(self._own_changes(name, other, one)), None)
         if change is None or change.part:
             return f"does not change {name} in that way"
         if change.old is ABSENT:
