@@ -6,8 +6,9 @@ text: |
   transferred and snapshots are forced. Raft's invariants must hold, the history must be
   linearizable, every operation must succeed, and the members must end with one leader and equal
   state machines. In about a third of the seeds a crash or a partition lasts, and the connected
-  majority must serve. Most seeds also aim at a situation that random faults seldom produce, such as
-  a torn write, a restart during a snapshot's transfer, or a leader that dies after a promotion.
+  majority must serve. A subclass owes that in a few more seeds, such as those with learners. Most
+  seeds also aim at a situation that random faults seldom produce, such as a torn write, a restart
+  during a snapshot's transfer, or a leader that dies after a promotion.
 protocol: raft
 parameters: {election_timeout: [100ms, 200ms], heartbeat: 40ms, clock_drift_ppm: 50000}
 nodes: 3
