@@ -91,6 +91,24 @@ def test_the_rarest_faults_are_counted_together():
     assert "under 9 crashes, 8 partitions, 7 pauses and 3 other faults" in text_of(summary)
 
 
+def test_fewer_families_of_faults_are_named_if_the_line_would_wrap():
+    summary = dict(sb.campaign("two-phase-commit", seeds=1).summary)
+    summary["evaluated"] = {"atomic-commit": {"decisions": 5000}}
+    counts = {"partition": 400, "crash": 300, "link": 200, "pause": 100, "hold": 50}
+    faults = {kind: {"bit": n} for kind, n in counts.items()}
+    summary["coverage"] = {**summary["coverage"], "faults": faults}
+    lines = [*brief_report(summary, Path("out"))]
+    assert lines[2].endswith("transactions, under 400 partitions, 300 crashes and 350 other faults")
+
+
+def test_faults_that_were_not_drawn_yet_are_left_to_the_full_report():
+    summary = dict(sb.campaign("one-way-partition", seeds=1).summary)
+    summary["coverage"] = {**summary["coverage"], "faults_never_drawn": ["partition:bridge"]}
+    assert "partition:bridge" not in text_of(summary)
+    full = click.unstyle("\n".join(report(summary, Path("out"))))
+    assert "faults never drawn: partition:bridge" in full
+
+
 SMALL = {
     "protocol": "heartbeat",
     "nodes": 3,

@@ -136,21 +136,29 @@ def _verdict(summary: Summary) -> Iterator[str]:
 
 def _activity(summary: Summary) -> str:
     """Say what the first check saw, and which faults took effect."""
-    faults = _effective_faults(summary["coverage"]["faults"])
+    opening = _opening_of_activity(summary)
+    counts = summary["coverage"]["faults"]
+    limits = range(_MAX_FAULT_FAMILIES, 0, -1)
+    lines = [f"{opening} under {_effective_faults(counts, limit)}" for limit in limits]
+    return next((line for line in lines if len(wrapped(line, "  ")) == 1), lines[-1])
+
+
+def _opening_of_activity(summary: Summary) -> str:
     for check, rules in summary.get("evaluated", {}).items():
         rule, count = next(iter(rules.items()), ("", 0))  # the required activity comes first
         if count:
-            return f"checked {count:,} {_unit(check, rule)}, under {faults}"
-    return f"ran under {faults}"
+            return f"checked {count:,} {_unit(check, rule)},"
+    return "ran"
 
 
-def _effective_faults(counts_by_kind: Mapping[str, Mapping[str, int]]) -> str:
+def _effective_faults(counts_by_kind: Mapping[str, Mapping[str, int]], limit: int) -> str:
+    """Count the faults of the ``limit`` most frequent families, and the others together."""
     families = Counter[str]()
     for kind, counts in counts_by_kind.items():
         # The summary's key "bit" counts the faults that took effect.
         families[kind.partition(":")[0]] += counts["bit"]
     ranked = [(family, count) for family, count in families.most_common() if count > 0]
-    named = ranked if len(ranked) <= _MAX_FAULT_FAMILIES + 1 else ranked[:_MAX_FAULT_FAMILIES]
+    named = ranked if len(ranked) <= limit + 1 else ranked[:limit]
     phrases = [
         pluralize(count, *_FAULT_NOUNS.get(family, (f"{family} fault",))) for family, count in named
     ]
@@ -214,7 +222,10 @@ def _warnings(summary: Summary) -> Iterator[str]:
 
 
 def _gaps(summary: Summary) -> Iterator[str]:
-    """Yield what the seeds left untested. Rules that did not apply are left to the full report."""
+    """Yield what the seeds left untested.
+
+    The full report adds the rules that did not apply, and the faults that further seeds will draw.
+    """
     coverage = summary["coverage"]
     evaluated = summary.get("evaluated", {})
     yield from not_tried_lines(summary, is_brief=True)
@@ -224,7 +235,6 @@ def _gaps(summary: Summary) -> Iterator[str]:
     gaps = {
         "checks that were never evaluated": idle_checks,
         "faults that never took effect": coverage["faults_never_bit"],
-        "faults never drawn": coverage["faults_never_drawn"],
     }
     yield from (f"{what}: {_names(names)}" for what, names in gaps.items() if names)
     if roles := coverage["roles_never"]:
