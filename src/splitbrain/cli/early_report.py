@@ -48,8 +48,8 @@ class EarlyReport:
         if explanation := self._folder.explain(failure, self._limit_s):
             failure["explanation"] = explanation
         ending = [""] if self._quiet else [_GOES_ON, ""]
+        self.kind = failure["kind"]  # first, because a reader may answer the report with Ctrl-C
         self._print([*first_failure_lines(failure), *ending])
-        self.kind = failure["kind"]
 
     def _print(self, lines: Iterable[str]) -> None:
         # A reader such as `head` may have left, but the campaign's folder is still wanted.
