@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from splitbrain.scenarios.completion.rumor_sources import count_sources, describe_varying_sources
-from splitbrain.scenarios.model import Completion, Omission, Scenario
+from splitbrain.scenarios.model import ENDS_EARLY, Completion, Omission, Scenario
 
 _VARIES = "(derived for each point)"
 
@@ -30,6 +30,7 @@ def common_completion(
             assumed[key] = value if is_common else _VARIES
         for omission in completion.omitted:
             points_by_omission.setdefault(omission, []).append(name)
+    assumed.pop(ENDS_EARLY, None)  # the sweep gives each point a duration
     omitted = [
         omission
         if len(names) == len(points)

@@ -14,6 +14,7 @@ from splitbrain.scenarios import runner
 from splitbrain.scenarios.reading.drawn_configurations import validating_values_late
 from splitbrain.scenarios.verdict.simulator import Simulator
 from splitbrain.search.campaign.seed_job import SeedJob
+from splitbrain.search.campaign.sweep import sweep_of
 from splitbrain.search.shrinking.failing_cases import explicit_scenario
 
 pytestmark = pytest.mark.moderate
@@ -151,6 +152,24 @@ def test_only_a_scenario_without_a_duration_of_the_user_ends_early():
     with validating_values_late():
         assert sb.load("fuzz-raft").for_seed(1).ends_early
         assert not sb.load("fuzz-raft", duration="9s").for_seed(1).ends_early
+
+
+@pytest.mark.slow
+def test_sweep_runs_to_the_end_and_so_does_its_command_to_repeat_a_run(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    scenario = {**LISTED, "protocol": f"{__name__}:SlipsAfterLongCalm"}
+    (tmp_path / "late.yaml").write_text(json.dumps(scenario))
+    assert sb.run(scenario, 1, trace=False).passed
+    options = ["--vary", "nodes=3", "--seeds", "1..1", "--workers", "1", "--trust"]
+    output = CliRunner().invoke(main, ["sweep", "late.yaml", *options]).output
+    assert "1 violated" in output
+    command = output.partition("repeat it: splitbrain ")[2].splitlines()[0]
+    assert CliRunner().invoke(main, command.split()).exit_code == 1
+
+
+def test_sweep_does_not_claim_that_its_runs_end_early():
+    plan = sweep_of(sb.load(AUTO), [("nodes", (3,))])
+    assert "duration" in plan.completion.assumed and "ends_early" not in plan.completion.assumed
 
 
 def test_follower_that_stays_behind_keeps_the_run_going_until_it_fails():

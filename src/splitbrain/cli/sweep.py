@@ -172,9 +172,7 @@ def command(
         as_json, result.summary, [*report_lines(result), *warning_lines(result.summary, "run")]
     )
     if not as_json:
-        if planned.assumed_duration is not None:
-            changes = (*changes, f"duration={planned.assumed_duration}")
-        for line in _example_lines(rows, name, changes):
+        for line in _example_lines(rows, name, (*changes, *planned.implied_changes)):
             note(line)
     if not (as_json or quiet):
         for line in _hints(planned, result):

@@ -20,7 +20,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from splitbrain._version import __version__
-from splitbrain.scenarios.model import AUTO
+from splitbrain.scenarios.model import AUTO, ENDS_EARLY
 from splitbrain.scenarios.reading.data_files import inline_data_files
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.reading.graphs import names_graph
@@ -133,6 +133,13 @@ class Sweep:
         return duration
 
     @property
+    def implied_changes(self) -> tuple[str, ...]:
+        """The arguments of ``--set`` that make a point run by itself as long as in the sweep."""
+        if self.assumed_duration is not None:
+            return (f"duration={self.assumed_duration}",)
+        return (f"{ENDS_EARLY}=false",) if self.raw.get(ENDS_EARLY) is False else ()
+
+    @property
     def digest(self) -> str:
         """A hex digest of the sweep's inputs: scenario, settings, seeds and code."""
         varied = [{path: value} for path, values in self.vary for value in values]
@@ -198,7 +205,10 @@ def sweep_of(
 
     scenario = with_chosen_runtimes(scenario)
     chosen = tuple(dict.fromkeys(seeds)) or scenario.seeds
-    sweep = Sweep(scenario.name, scenario.written, tuple(vary), chosen, scenario.source)
+    raw = scenario.written
+    if raw.get(ENDS_EARLY):  # or a total, such as the number of messages, would depend on luck
+        raw = {**raw, ENDS_EARLY: False}
+    sweep = Sweep(scenario.name, raw, tuple(vary), chosen, scenario.source)
     _check(sweep)
     points: dict[str, Scenario] = {}
     descriptions = []
