@@ -65,10 +65,22 @@ def test_quiet_keeps_the_explanation_without_the_advice(fuzz):
 @pytest.mark.parametrize(
     "options", [("--seeds", SEEDS, "--until-failure"), ("--seeds", f"{FIRST_BAD - 2}..{FIRST_BAD}")]
 )
-def test_a_failure_that_ends_the_campaign_is_left_to_the_final_report(fuzz, options):
+def test_a_failure_that_ends_the_campaign_is_explained_once(fuzz, options):
     output = fuzz(*options).stdout
-    assert output.startswith("tiny: 3 seeds") and output.count(EXPLANATION) == 1
+    assert output.startswith(HEADING) and "tiny: 3 seeds" in output
+    assert output.count(EXPLANATION) == output.count(REPEAT) == 1
     assert "goes on" not in output
+
+
+@pytest.mark.parametrize(("work", "is_explained"), [("explain", False), ("add_needs", True)])
+def test_ctrl_c_after_the_last_seed_keeps_the_verdict(fuzz, monkeypatch, work, is_explained):
+    def interrupt(*arguments):
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr(Folder, work, interrupt)
+    done = fuzz("--seeds", SEEDS, "--until-failure")
+    assert done.exit_code == 130 and "VIOLATED" in done.stdout
+    assert done.stdout.count(REPEAT) == 1 and (EXPLANATION in done.stdout) == is_explained
 
 
 def test_a_resumed_campaign_prints_what_an_uninterrupted_one_does(fuzz):

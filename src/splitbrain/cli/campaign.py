@@ -186,16 +186,23 @@ def command(
     if not is_silent:
         more |= {"announce": note, "is_brief": not verbose}
     early = EarlyReport(chosen, folder, more["seed_s"], as_json=as_json, quiet=quiet)
-    # If the first failure ends the campaign, the final report is the one that explains it.
-    if stop.failures != 1 and not (quiet and as_json):
+    is_reported_early = not (quiet and as_json)
+    # A failure that ends the campaign is explained once the workers have stopped.
+    if is_reported_early and stop.failures != 1:
         more["on_progress"] = early.update
     ended = run_seeds(campaign, chosen, folder, pool, stop=stop, quiet=is_silent, **more)
     summary = folder.finish()
     if ended:
-        folder.add_control(summary)
-        folder.add_invariant_notes(summary)
-        folder.add_explanations(summary, more["seed_s"])
-        folder.add_needs(summary, more["seed_s"])
+        try:
+            if is_reported_early and not verbose:  # the full report has its own explanations
+                early.finish()
+            folder.add_control(summary)
+            folder.add_invariant_notes(summary)
+            folder.add_explanations(summary, more["seed_s"])
+            folder.add_needs(summary, more["seed_s"])
+        except KeyboardInterrupt:
+            note("\ninterrupted; the seeds are stored, but the report lacks what reruns would add")
+            ended = False
     assumptions = campaign_assumption_lines(campaign.scenario, summary, is_brief=not verbose)
     notes = [*client_links(campaign.scenario), *assumptions]
     brief = brief_report(summary, path, notes, metrics=not no_metrics, explained=early.kind)

@@ -1,4 +1,4 @@
-"""Explains a campaign's first failure while the other seeds are still to run."""
+"""Explains a campaign's first failure before the other seeds, and the work of the final report."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ _GOES_ON = "The campaign goes on. Ctrl-C stops it and keeps the results."
 
 
 class EarlyReport:
-    """Prints the lowest failing seed of a campaign, unless the final report is about to.
+    """Prints the lowest failing seed of a campaign.
 
     Attributes:
         kind: The kind of failure whose explanation has been printed, if any.
@@ -36,18 +36,24 @@ class EarlyReport:
         self._is_settled = False
 
     def update(self) -> None:
-        """Print the report if it has become due. Call this after each row."""
+        """Print the report if it is due and further seeds are to run. Call this after each row."""
         if self._is_settled or (seed := self._first.find()) is None:
             return
+        if self._first.last_seed is not None and seed < self._first.last_seed:
+            self._report(seed, ending=[""] if self._quiet else [_GOES_ON, ""])
+
+    def finish(self) -> None:
+        """Print the report of a failure that has ended the campaign."""
+        if not self._is_settled and (seed := self._first.find()) is not None:
+            self._report(seed, ending=[""])
+
+    def _report(self, seed: int, ending: list[str]) -> None:
         self._is_settled = True
-        if self._first.last_seed is None or seed >= self._first.last_seed:
-            return
         failure = self._folder.failure_of(seed)
         # The explanation takes reruns, which the verdict must not wait for.
         self._print(first_failure_heading(failure))
         if explanation := self._folder.explain(failure, self._limit_s):
             failure["explanation"] = explanation
-        ending = [""] if self._quiet else [_GOES_ON, ""]
         self.kind = failure["kind"]  # first, because a reader may answer the report with Ctrl-C
         self._print([*first_failure_lines(failure), *ending])
 

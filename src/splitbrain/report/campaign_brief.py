@@ -84,8 +84,8 @@ def brief_report(
             yield from wrapped(untested, "  ")
     yield from notes
     yield from separator
-    if failures:
-        yield _repeat_line(_most_frequent(failures, explained))
+    if failures and main_failure["kind"] != explained:
+        yield _repeat_line(main_failure)
     yield from _next_steps(summary, shell.quote(str(folder)), metrics)
 
 
