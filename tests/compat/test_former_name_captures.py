@@ -61,6 +61,18 @@ class Raises(PushHeartbeat):
         raise KeyError("no such cache entry")
 
 
+class HasBothNames(PushHeartbeat):
+    def on_suspicion_deadline(self, ctx, t):
+        self.expire(ctx, t.peer)
+
+    def expire(self, ctx, peer):
+        pass
+
+
+def test_a_helper_of_an_override_by_the_current_name_overrides_nothing():
+    assert spec_of(HasBothNames).timers[DEADLINE].__name__ == "on_suspicion_deadline"
+
+
 def handlers(cls):
     timers = spec_of(cls).timers
     return timers[CacheExpiry].__qualname__, timers[DEADLINE].__qualname__

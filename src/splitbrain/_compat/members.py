@@ -24,6 +24,7 @@ from splitbrain._compat.name_clashes import (
     accepts_calls_of,
     declared_names,
     is_own_handler,
+    is_own_helper,
     is_own_member,
     own_members,
 )
@@ -130,13 +131,15 @@ def _user_classes(cls: type) -> list[type]:
 
 
 def _find_renames(cls: type) -> frozenset[tuple[str, str]]:
-    """Return the renames of ``cls``, except those whose former name is a user's own handler."""
+    """Return the renames of ``cls``, except those whose former name the user has reused."""
     users = _user_classes(cls)
     bundled = [base for base in cls.__mro__ if _is_bundled(base)]
     return frozenset(
         (old, new)
         for old, new, _ in _rows(cls)
-        if old != new and not is_own_handler(old, new, users, bundled)
+        if old != new
+        and not is_own_handler(old, new, users, bundled)
+        and not is_own_helper(old, new, users, bundled)
     )
 
 

@@ -123,6 +123,31 @@ def is_own_handler(
     return not any(old in inherited_names_read(one, bundled_classes) for one in members.values())
 
 
+def is_own_helper(
+    old: str, new: str, user_classes: Sequence[type], bundled_classes: Sequence[type]
+) -> bool:
+    """Return whether a user's class overrides ``new``, and has a helper with its former name.
+
+    An older class with both names overrides ``old``, and has a use of its own for ``new``. So this
+    holds only if the user's code calls ``old``, and ``new`` is useless unless it is an override.
+    """
+    owner = next((cls for cls in reversed(user_classes) if _is_defined(old, cls)), None)
+    if owner is None or not _is_defined(new, owner):
+        return False
+    helper, override = vars(owner)[old], vars(owner)[new]
+    bundled = next((vars(cls)[new] for cls in bundled_classes[::-1] if new in vars(cls)), None)
+    if _events(helper) or _is_marked_override(helper) or _events(override) - _events(bundled):
+        return False
+    members = [item for cls in user_classes for item in own_members(cls).items()]
+    return (
+        inspect.isfunction(override)
+        and accepts_calls_of(override, bundled)
+        and any(name != old and old in attributes_of_self(one) for name, one in members)
+        and not any(name != new and new in names_used(one) for name, one in members)
+        and not any(old in inherited_names_read(one, bundled_classes) for _, one in members)
+    )
+
+
 def _is_defined(name: str, cls: type) -> bool:
     return name in vars(cls) and name in own_members(cls)  # the first test is only a shortcut
 
