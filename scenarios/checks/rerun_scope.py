@@ -7,6 +7,7 @@ recovery from the partition, which the run itself tolerated. The partition would
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from typing import TYPE_CHECKING, NamedTuple
 
 if TYPE_CHECKING:
@@ -28,11 +29,16 @@ class RerunScope:
         stable_us: The earliest time from which a deadline may count.
         wrong_output: The pair of nodes to which the checks of failure detectors are limited. They
             report only one pair, so another one's violation could hide this one's.
+        is_controlled: Whether the bundled Raft has served where the original run stalled.
+        unserved_types: The types of operation for whose silence the subclass is known to be to
+            blame. Like ``is_controlled``, this spares a rerun the controls.
     """
 
     def __init__(self, cluster: Cluster) -> None:
         self.stable_us = 0
         self.wrong_output: WrongOutput | None = None
+        self.is_controlled = False
+        self.unserved_types: Collection[object] = ()
 
 
 def scope_of(cluster: Cluster) -> RerunScope:

@@ -17,6 +17,7 @@ from functools import partial
 from typing import Any, Self
 
 from splitbrain.scenarios.checks import recovers, tolerance
+from splitbrain.scenarios.checks.rerun_scope import scope_of
 from splitbrain.scenarios.checks.service_limits import final_voter_sets, unusual_settings
 from splitbrain.scenarios.model import CheckSpec, ControlFinding, Scenario
 from splitbrain.scenarios.process.class_defaults import bundled_base, bundled_counterpart
@@ -49,7 +50,7 @@ class BundledControl(Experiment):
     @classmethod
     def owed_by(cls, run: RunResult) -> Self | None:
         """Return the control if a changed Raft has stalled although it had a core."""
-        if dict(run.checks).get(recovers.NAME) != "violated":
+        if dict(run.checks).get(recovers.NAME) != "violated" or scope_of(run.cluster).is_controlled:
             return None
         recovery = recovers.recovery_of(run) if tolerance.has_control(run.scenario) else None
         return None if recovery is None or recovery.core is None else cls(recovery.bound_us)

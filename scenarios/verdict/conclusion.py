@@ -8,6 +8,7 @@ from functools import cached_property
 
 from splitbrain.scenarios.checks.dropped_logs import withdraw_if_log_was_dropped
 from splitbrain.scenarios.checks.evaluation import evaluate_checks
+from splitbrain.scenarios.checks.rerun_scope import scope_of
 from splitbrain.scenarios.checks.violation_kinds import error_as_violation
 from splitbrain.scenarios.runs.caveats import Caveat
 from splitbrain.scenarios.runs.result import RunResult
@@ -21,6 +22,7 @@ from splitbrain.scenarios.verdict.experiment import (
 from splitbrain.scenarios.verdict.notes import Notes
 from splitbrain.scenarios.verdict.simulator import Simulator
 from splitbrain.sim.check.result import Result
+from splitbrain.sim.cluster import Cluster
 
 
 @dataclass(frozen=True)
@@ -50,6 +52,13 @@ class Conclusion:
     def checks(self) -> list[tuple[str, Result]]:
         """A (name, result) pair for each check."""
         return self.run.checks
+
+    def spare_controls(self, rerun: Cluster) -> None:
+        """Let a rerun of a violated run rely on the controls that have confirmed the violation."""
+        scope = scope_of(rerun)
+        control = self.outcomes.get("bundled-control", NOT_OWED)
+        scope.is_controlled = control.status == "performed" and control.replacement is None
+        scope.unserved_types = self.outcomes.get("silence", NOT_OWED).details
 
     @cached_property
     def caveats(self) -> tuple[Caveat, ...]:

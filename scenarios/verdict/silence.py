@@ -34,6 +34,7 @@ from splitbrain.scenarios.checks import recovers, tolerance
 from splitbrain.scenarios.checks.connectivity import lasting_records
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
 from splitbrain.scenarios.checks.recovery_period import SWITCH_OFF, name_types
+from splitbrain.scenarios.checks.rerun_scope import scope_of
 from splitbrain.scenarios.checks.service_limits import is_raft
 from splitbrain.scenarios.checks.unanswered_calls import (
     always_refused_calls,
@@ -149,6 +150,8 @@ class Silence(Experiment):
         silent = _repeatedly_unserved(own)
         if not silent:
             return Outcome("in a longer run, the calls are served")
+        if known := [kind for kind in silent if kind in scope_of(run.cluster).unserved_types]:
+            return self._convict(run, own, known, bound_us)
 
         control = as_bundled(again)
         served: set[type] = set()
@@ -162,15 +165,20 @@ class Silence(Experiment):
         if not silent:
             return Outcome("the bundled class does not serve such calls either")
 
-        calls = [call for kind in silent for call in own.unserved[kind]]
         if not self._is_reproducible(simulator, again, run.seed, bound_us // _MARGIN, silent):
+            calls = [call for kind in silent for call in own.unserved[kind]]
             text = (
                 f"{_describe(calls)} was never served, although the bundled class serves it; "
                 "it may be chance, since several other seeds serve it too"
             )
             return Outcome(text, caveat=Caveat("calls-not-served", text))
+        return self._convict(run, own, silent, bound_us)
+
+    def _convict(self, run: RunResult, own: _Trial, silent: list[type], bound_us: int) -> Outcome:
+        calls = [call for kind in silent for call in own.unserved[kind]]
         recovers.set_result(run, self._violation(run, calls, bound_us))
-        return Outcome("the bundled class serves calls that the subclass does not")
+        text = "the bundled class serves calls that the subclass does not"
+        return Outcome(text, details=dict.fromkeys(silent, "unserved"))
 
     def _is_reproducible(
         self, simulator: Simulator, scenario: Scenario, seed: int, wait_us: int, kinds: list[type]
@@ -274,8 +282,9 @@ class Silence(Experiment):
             why = f"{name} always refuses {evidence}. {recovers.allow_refusal(scenario, kinds)}"
         nodes = dict.fromkeys(call.node for call in calls)
         witnesses = [one for one in self.suspects if type(one.call) in kinds and one.node in nodes]
+        shown = witnesses[:_MIN_UNANSWERED]  # an explanation may mark the step of either
         return Evidence().violate(
-            recovers.RECOVERS, why, nodes, self.end_us, operations=witnesses[:1], summary=why
+            recovers.RECOVERS, why, nodes, self.end_us, operations=shown, summary=why
         )
 
 

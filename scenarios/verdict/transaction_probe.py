@@ -27,6 +27,7 @@ that never commits across nodes must not pass on its local transactions.
 
 from __future__ import annotations
 
+from copy import copy
 from dataclasses import replace
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, NamedTuple, Self
@@ -108,6 +109,7 @@ class TransactionProbe(Experiment):
         self._merges = self._reads_back
         self._extension = _Extension(0, "", 0, [], None)
         self._is_continued = False  # whether the run itself is being extended, and not a copy
+        self._is_read_wrong = False
 
     @cached_property
     def _timeouts_us(self) -> int:
@@ -160,6 +162,11 @@ class TransactionProbe(Experiment):
             return self._record_pass(extension)
         return self._show_violation(simulator, is_read_wrong=False)
 
+    def repeat(self, simulator: Simulator) -> RunResult:
+        """Simulate again the longer run that has shown a violation, without the search for it."""
+        outcome = copy(self)._show_violation(simulator, is_read_wrong=self._is_read_wrong)
+        return outcome.replacement or self.first
+
     def _examine(self, simulator: Simulator, target: Target) -> Result | None:
         """Extend the run out of sight, and return the result of ``atomic-transactions`` there."""
         longer = simulator.extend(self.first, self, target)
@@ -169,7 +176,7 @@ class TransactionProbe(Experiment):
     def _show_violation(self, simulator: Simulator, *, is_read_wrong: bool) -> Outcome:
         """Repeat the extension in a copy that is fit to be shown, and record what it violates."""
         result = simulator.extend(self.first, self, "copy")
-        result.probe = self
+        result.probe, self._is_read_wrong = self, is_read_wrong
         if (error := self._extension.error) is not None:
             result.error = error
             result.checks = [error_as_violation(error, result.end_us)]

@@ -9,6 +9,7 @@ import splitbrain as sb
 from splitbrain.protocols.api import on_timer, process, timer, volatile
 from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.protocols.detectors.heartbeat import BeatDue, Heartbeat, PushHeartbeat
+from splitbrain.protocols.dissemination.rumor import RumorMongering
 from splitbrain.report import explanation as explaining
 from splitbrain.report.explanation import explain, without_reruns
 from splitbrain.report.explanation.departures import reruns, search
@@ -19,6 +20,7 @@ from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.process.profiles import PROFILES
 from splitbrain.scenarios.process.registry import resolve
 from splitbrain.scenarios.runner import run_scenario
+from splitbrain.scenarios.verdict import silence
 
 pytestmark = pytest.mark.moderate
 
@@ -332,3 +334,41 @@ def test_subclass_that_only_calls_super_never_differs(name, monkeypatch):
     assert shadows[0].last.position.time_us > 1_000_000
     assert shadows[0].last.bundled is not None
     assert shadows[0].differing == []
+
+
+class MutedByTick(Chatty):
+    @on_timer(Tick)
+    def tick(self, ctx, t):
+        ctx.set_timer(t, after=self.tick_us)
+        ctx.cancel_timer(*[BeatDue() for _ in "1"])
+
+
+def test_effect_on_the_bundled_class_is_preferred_and_quoted_as_written():
+    departure = explain(run_of(MutedByTick)).departure
+    assert departure.statement == 'ctx.cancel_timer(*[BeatDue() for _ in "1"])'
+
+
+class NeverGossips(RumorMongering):
+    def on_start(self, ctx):
+        pass
+
+
+def test_only_one_line_is_called_the_cause():
+    explanation = explain(run_of(NeverGossips, faults=[]))
+    assert explanation.departure.is_cause and explanation.causes
+    assert sum("Cause" in line for line in explanation.brief_lines()) == 1
+
+
+class Unresponsive(RumorMongering):
+    def publish(self, ctx, id, op):
+        self.sync_cycle_with_clock(ctx)
+        self.learn_rumor(ctx, op.rumor)
+
+
+def test_reruns_do_not_repeat_the_controls_of_a_silence(monkeypatch):
+    run = run_of(Unresponsive)
+    controls = []
+    as_bundled = silence.as_bundled
+    monkeypatch.setattr(silence, "as_bundled", lambda one: controls.append(one) or as_bundled(one))
+    explanation = explain(run)
+    assert (explanation.check, explanation.needless_faults, controls) == ("recovers", 1, [])

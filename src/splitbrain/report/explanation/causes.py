@@ -54,7 +54,8 @@ def with_causes(
             cause = replace(cause, is_circumstantial=True)
         causes.append(cause)
     note = "; ".join(cause.text for cause in causes)
-    if not any(cause.is_circumstantial for cause in causes):
+    has_cause = explanation.departure is not None and explanation.departure.is_cause
+    if not has_cause and not any(cause.is_circumstantial for cause in causes):
         note = f"Cause: {note}"
     return replace(explanation, causes=tuple(causes), notes=(note, *explanation.notes))
 

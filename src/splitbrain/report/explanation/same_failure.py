@@ -15,6 +15,7 @@ from splitbrain.scenarios.checks.deadlines import stable_from
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.checks.rerun_scope import WrongOutput, scope_of
 from splitbrain.scenarios.checks.violation_kinds import failures
+from splitbrain.scenarios.verdict.conclusion import Conclusion
 from splitbrain.sim.check import broadcast, commit, gossip
 from splitbrain.sim.check.invariants import EventuallyAlways
 
@@ -43,6 +44,8 @@ class Failure:
     def limit_checks(self, cluster: Cluster) -> None:
         """Prepare a rerun, so that its checks keep this failure's deadline and pair of nodes."""
         scope = scope_of(cluster)
+        if isinstance(self._run.conclusion, Conclusion):
+            self._run.conclusion.spare_controls(cluster)
         if self._is_of_recovery:
             scope.stable_us = recovers.healed_at(self._run) or 0
         elif self._run.error is None:

@@ -9,27 +9,35 @@ from __future__ import annotations
 import ast
 import inspect
 import linecache
+import re
 import sys
 from collections import defaultdict
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from types import CodeType, FrameType, FunctionType
 from typing import Any, NamedTuple
 
 from splitbrain._compat.inspection import function_of
 from splitbrain._runtime.error_attribution import SourceLine
+from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.step import CancelTimer, SetTimer, dispatch
-from splitbrain.report.explanation.departures.overrides import Method
-from splitbrain.report.explanation.departures.shadow import Behaviour, RecordedStep, read_fields
+from splitbrain.report.explanation.departures.overrides import Method, Subclass
+from splitbrain.report.explanation.departures.shadow import (
+    Behaviour,
+    RecordedStep,
+    read_fields,
+    value_of,
+)
 
 _MAX_LINES = 20_000  # per step
 
 
 class Statement(NamedTuple):
-    """A statement without its body. ``text`` is the source, as `ast.unparse` writes it."""
+    """A statement without its body. ``text`` is the source as the user wrote it, in one line."""
 
     line: SourceLine
     text: str
     is_decision: bool = False  # a condition, or a value that is returned
+    normalized: str = ""  # as `ast.unparse` writes it, for comparisons
 
 
 class _Line(NamedTuple):
@@ -55,8 +63,9 @@ def acting_overrides(step: RecordedStep) -> list[Method]:
 def changed_statement(step: RecordedStep, override: Method, expected: Behaviour) -> Statement:
     """Return the statement by which an override made a step differ from ``expected``.
 
-    If a changed statement made a difference itself, that is the one. Otherwise the subclass
-    has left something out, or has led bundled code astray, and it is the last decision before that.
+    If a changed statement made a difference itself, that is the one, preferably one that does more
+    than use the subclass's own timers and messages. Otherwise the subclass has left something out,
+    or has led bundled code astray, and it is the last decision before that.
     """
     tracer = _Tracer(step)
     methods = dict.fromkeys(line.method for line in tracer.lines if line.override == override)
@@ -67,18 +76,25 @@ def changed_statement(step: RecordedStep, override: Method, expected: Behaviour)
         if line.override == override and line.number in statements[line.method]
     }
     original = function_of(inspect.getattr_static(step.subclass.bundled, override.name, None))
-    copied = {one.text for one in _statements_by_line(original).values()} if original else set()
-    changed = {index: one for index, one in ran.items() if one.text not in copied}
+    bundled = _statements_by_line(original) if original else {}
+    copied = {one.normalized for one in bundled.values()}
+    changed = {index: one for index, one in ran.items() if one.normalized not in copied}
 
     unexpected = tracer.unexpected_lines(expected)
     if acting := unexpected & changed.keys():
-        return changed[min(acting)]
+        interfering = acting & tracer.unexpected_lines(expected, _own_event_types(step.subclass))
+        return changed[min(interfering or acting)]
     # If no statement has changed, one was deleted or moved under another condition.
     suspects = changed or {index: one for index, one in ran.items() if one.is_decision}
     if not suspects:
         return _definition(override.function)
     first = min(unexpected, default=len(tracer.lines))
     return suspects[max(suspects, key=lambda one: (one <= first, suspects[one].is_decision, one))]
+
+
+def _own_event_types(subclass: Subclass) -> set[type]:
+    own, bundled = spec_of(subclass.cls), spec_of(subclass.bundled)
+    return {*own.handlers, *own.timers} - {*bundled.handlers, *bundled.timers}
 
 
 class _Tracer:
@@ -110,7 +126,7 @@ class _Tracer:
         if self._fields != step.own.fields:
             raise RuntimeError("the step depends on more than its node's fields and its event")
 
-    def unexpected_lines(self, expected: Behaviour) -> set[int]:
+    def unexpected_lines(self, expected: Behaviour, ignored: Collection[type] = ()) -> set[int]:
         """Return the indexes of the lines that touched a differing field, effect or timer."""
         own = self._step.own
         names = own.differing_fields(expected)
@@ -118,6 +134,7 @@ class _Tracer:
         extra = own.extra_effects(expected)
         missing = expected.extra_effects(own)
         extra += [CancelTimer(one.timer) for one in missing if isinstance(one, SetTimer)]
+        extra = [one for one in extra if type(value_of(one)) not in ignored]
         pairs = zip(self._ctx.effects, self._line_by_effect, strict=True)
         indexes |= {index for effect, index in pairs if effect in extra}
         return indexes - {-1}  # before the first line
@@ -180,8 +197,11 @@ def _statements_by_line(function: FunctionType) -> dict[int, Statement]:
     found: dict[int, Statement] = {}
     for node in _statements_in(definition) if definition else ():
         match node:
-            case ast.If(test=last) | ast.While(test=last) | ast.For(iter=last):
-                text = ast.unparse(node).partition("\n")[0]
+            case ast.If(test=last) | ast.While(test=last):
+                keyword = "if" if isinstance(node, ast.If) else "while"
+                text = f"{keyword} {_quote(last, function)}:"
+            case ast.For(target=target, iter=last):
+                text = f"for {_quote(target, function)} in {_quote(last, function)}:"
             case ast.Expr(value) | ast.Return(value) if _only_passes_on(value):
                 continue
             case ast.Expr(ast.Constant()) | ast.Return(None) | ast.Pass() | ast.Continue():
@@ -189,13 +209,26 @@ def _statements_by_line(function: FunctionType) -> dict[int, Statement]:
             case _ if hasattr(node, "body") or isinstance(node, ast.Match | ast.Break):
                 continue
             case _:
-                text = ast.unparse(node)
+                text = _quote(node, function)
         end = (last if hasattr(node, "body") else node).end_lineno or node.lineno
         is_decision = isinstance(node, ast.If | ast.While | ast.Return)
-        statement = Statement(SourceLine.of(function, node.lineno), text, is_decision)
+        normalized = ast.unparse(node).partition("\n")[0]
+        statement = Statement(SourceLine.of(function, node.lineno), text, is_decision, normalized)
         for number in range(node.lineno, end + 1):
             found.setdefault(number, statement)
     return found
+
+
+def _quote(node: ast.stmt | ast.expr, function: FunctionType) -> str:
+    """Return the source of a node in one line."""
+    lines = linecache.getlines(function.__code__.co_filename)[node.lineno - 1 : node.end_lineno]
+    encoded = [line.encode() for line in lines]  # columns count bytes
+    encoded[-1] = encoded[-1][: node.end_col_offset]
+    source = b"".join(encoded)[node.col_offset :].decode()
+    if len(lines) > 1 and ("#" in source or "\\\n" in source):  # it cannot be joined
+        return ast.unparse(node)
+    source = re.sub(r"(?<=[(\[{])\n\s*|\n\s*(?=[)\]}])", "", source)
+    return re.sub(r"\n\s*", " ", source)
 
 
 def _statements_in(definition: ast.FunctionDef) -> Iterator[ast.stmt]:
