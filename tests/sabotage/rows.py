@@ -1,0 +1,222 @@
+"""The rows of the sabotage matrix: each bundled protocol, with the scenarios that test it."""
+
+from typing import Any, NamedTuple
+
+
+class Scenario(NamedTuple):
+    """A scenario and its seeds.
+
+    It is a file with these ``keys``, or else the bundled scenario ``base`` with them changed. Its
+    ``name`` is the default for ``base``.
+    """
+
+    name: str
+    seeds: range = range(1, 6)
+    keys: dict[str, Any] = {}  # noqa: RUF012
+    base: str = ""
+    is_bundled: bool = True
+
+
+class Row(NamedTuple):
+    """A protocol, its scenarios in the order in which we try them, and its kind of node if any."""
+
+    protocol: str
+    scenarios: tuple[Scenario, ...]
+    node_kind: str = ""
+
+
+def file(name, **keys):
+    return Scenario(name, range(1, 2), {"checks": "auto", **keys}, is_bundled=False)
+
+
+def first_files(crash, isolate, **keys):
+    """Return what a newcomer writes: a crash and a partition, and then ``nemesis: auto``."""
+    nemesis = file("nemesis", nemesis="auto", **keys)._replace(seeds=range(1, 6))
+    return file("faults", faults=[crash, isolate], **keys), nemesis
+
+
+_SLOW = (
+    {"at": "5s", "for": "10s", "crash": "n2"},
+    {"at": "20s", "for": "5s", "partition": {"isolate": "n3"}},
+)
+
+
+def _fast(crashed, isolated):
+    return (
+        {"at": "1s", "for": "1s", "crash": crashed},
+        {"at": "3s", "for": "1s", "partition": {"isolate": isolated}},
+    )
+
+
+def _twice(invoke, first, second):
+    calls = zip(("1s", "2s"), (first, second), strict=True)
+    workload = [{"at": at, "node": "leader", "invoke": invoke, "with": args} for at, args in calls]
+    return file(invoke, workload=workload, traffic={"clients": 1, "think": "200ms"})
+
+
+def _on_every(message_type, **effect):
+    messages = {"message": {"from": "all", "to": "all"}, "type": message_type, "times": "all"}
+    return {"at": "500ms", "until": "3s", **messages, **effect}
+
+
+# The leader n1 is cut off, and its clock never shows that its lease has expired.
+_STOPPED_CLOCK = {
+    "faults": [
+        {"at": "1800ms", "for": "1s", "partition": {"from": "n1", "to": ["n2", "n3"]}},
+        {"at": "1850ms", "every": "50ms", "repeat": 19, "clock_step": "n1", "by": "-50ms"},
+    ]
+}
+_RAFT = (
+    *first_files(*_fast("leader", "leader")),
+    _twice("ChangeMembership", {"changes": [{"learner": "n3"}]}, {"changes": [{"add": "n3"}]}),
+    _twice("TransferLeadership", {"to": "n2"}, {"to": "n3"}),
+    _twice("TakeSnapshot", {}, {}),
+    file("forward", parameters={"forward": True}, traffic={"clients": 3, "pinned": True}),
+    file(
+        "follower-reads",
+        parameters={"forward": True, "follower_reads": True},
+        traffic={"clients": 3, "pinned": True},
+    ),
+    file(
+        "hung-disk",
+        parameters={"keep_alive": "300ms"},
+        faults=[{"at": "1s", "disk": "leader", "fault": "slow", "delay": "1h"}],
+        checks=["auto", {"recovers": {"bound": "5s"}}],
+    ),
+    Scenario("stopped-clock", range(1, 4), _STOPPED_CLOCK, base="hunt-leases"),
+    file(
+        "old-read-index",
+        parameters={"forward": True, "follower_reads": True},
+        faults=[
+            _on_every("ReadIndexReply", does="replay"),
+            _on_every("AppendEntries", does="delay", by="60ms"),
+            {"at": "700ms", "every": "300ms", "repeat": 8, "for": "1ms", "crash": "follower"},
+        ],
+        traffic={"clients": 6, "pinned": True, "think": "20ms", "keys": 1},
+        checks=["linearizable"],
+        duration="3500ms",
+    )._replace(seeds=range(1, 6)),
+    Scenario("fuzz-raft", range(1, 21)),
+)
+
+CORE_ROWS = {
+    "heartbeat": Row("heartbeat", (*first_files(*_SLOW), Scenario("fuzz-heartbeat"))),
+    "phi-accrual": Row(
+        "heartbeat",
+        (
+            *first_files(*_SLOW, parameters={"detectors": {"phi": {}}}),
+            Scenario("fuzz-phi-accrual", range(1, 21)),
+        ),
+    ),
+    "gossip": Row("rumor", (*first_files(*_SLOW), Scenario("fuzz-rumor", range(1, 21)))),
+    "raft": Row("raft", _RAFT),
+    "two-phase-commit": Row(
+        "two-phase-commit",
+        (*first_files(*_fast("n2", "n3")), Scenario("fuzz-two-phase-commit", range(1, 11))),
+    ),
+}
+
+
+def hunt(name, seeds=8):
+    return Scenario(name, range(1, seeds + 1))
+
+
+def examples(*names):
+    return [Scenario(name, range(1, 2)) for name in names]
+
+
+def power_cuts(base, first_ms):
+    """Return a scenario in which all nodes restart at once, four times, which no nemesis does."""
+    times = {"at": f"{first_ms}ms", "every": f"{first_ms // 2}ms", "repeat": 4, "for": "1ms"}
+    faults = [{**times, "crash": "all", "optional": True}]
+    return Scenario("power-cuts", range(1, 4), {"faults": faults}, base)
+
+
+def without_refusals(base):
+    """Return a scenario that demands each type of operation, as only ``auto`` and ``fuzz-*`` do."""
+    checks = ["converged", {"recovers": {"may_refuse": []}}]
+    return Scenario(f"{base}-without-refusals", range(1, 3), {"checks": checks}, base)
+
+
+_LEADER_DIES_IN_POWER_CUT = Scenario(
+    "power-cut",
+    keys={
+        "nodes": 3,
+        "traffic": {"clients": 4, "think": "1ms", "mix": {"append": "50%", "get": "50%"}},
+        "faults": [
+            {"at": "1s", "crash": "leader"},
+            {"at": "1s", "for": "1ms", "crash": "follower"},
+        ],
+        "checks": ["replicated-log", "linearizable"],
+        "duration": "2s",
+    },
+    is_bundled=False,
+)
+_OTHER_PROTOCOLS = {
+    "ping-ack": [hunt("fuzz-ping-ack")],
+    "gossip-heartbeat": [hunt("fuzz-gossip-heartbeat")],
+    "anti-entropy": [hunt("fuzz-anti-entropy", 20)],
+    "three-phase-commit": [hunt("hunt-three-phase")],
+    "paxos-commit": [hunt("hunt-paxos-commit")],
+    "paxos": [hunt("hunt-ballots")],
+    "multi-paxos": [hunt("fuzz-multi-paxos"), _LEADER_DIES_IN_POWER_CUT],
+    "pbft": [hunt("hunt-pbft"), power_cuts("hunt-pbft", 450)],
+    "ben-or": [hunt("hunt-coins", 40), power_cuts("hunt-coins", 30)],
+    "bully": [hunt("hunt-victors"), *examples("bully-victor-crashes")],
+    "chang-roberts": [hunt("hunt-ring")],
+    "omega": [hunt("hunt-omega"), *examples("omega-pauses")],
+    "swim": [hunt("fuzz-swim", 12)],
+    "lifeguard": [hunt("fuzz-lifeguard", 13)],
+    "flooding": [hunt("hunt-flooding"), power_cuts("hunt-flooding", 600)],
+    "fifo-broadcast": [hunt("hunt-fifo-broadcast"), *examples("fifo-broadcast")],
+    "causal-broadcast": [hunt("hunt-causal-broadcast"), *examples("question-and-answer")],
+    "total-order-broadcast": [
+        hunt("hunt-total-order-broadcast"),
+        *examples("total-order-broadcast"),
+    ],
+    "crdt": [
+        hunt("hunt-set-news"),
+        *examples("crdts", "cart-partition", "counter-partition"),
+        without_refusals("hunt-set-news"),
+        without_refusals("cart-partition"),
+    ],
+    "crdt-operations": [
+        hunt("hunt-shared-text"),
+        *examples("shared-text-partition"),
+        without_refusals("hunt-shared-text"),
+        without_refusals("shared-text-partition"),
+    ],
+    "clocks": [hunt("hunt-clocks"), *examples("clocks")],
+    "ring-all-reduce": [hunt("hunt-all-reduce"), *examples("all-reduce-straggler")],
+    "training-cluster": examples("training-cluster"),
+    "ricart-agrawala": [hunt("hunt-late-replies")],
+    "chandy-lamport": [hunt("hunt-bank-snapshots"), *examples("snapshots")],
+    "abd": [hunt("hunt-abd"), *examples("abd-rolling-restarts")],
+    "dynamo": [
+        hunt("hunt-quorums"),
+        hunt("hunt-deletes", 3),
+        *examples("merkle-trees", "dynamo-handoff"),
+        power_cuts("hunt-quorums", 600),
+    ],
+    "local-reads": [hunt("hunt-local-reads"), *examples("local-reads")],
+    "single-copy": [hunt("hunt-single-copy")],
+}
+_VIEWS, _CHAIN = (hunt("hunt-views"),), (hunt("hunt-chain"), *examples("chain-replication"))
+_CACHES, _TRAINING = (hunt("hunt-caches"),), (hunt("hunt-training-hangs"),)
+_PARTS_OF_SYSTEMS = (
+    Row("view-service", _VIEWS, "view_service"),
+    Row("primary-backup", _VIEWS, "server"),
+    Row("chain-master", _CHAIN, "master"),
+    Row("chain-replication", _CHAIN, "server"),
+    Row("web-server", _CACHES, "web"),
+    Row("web-cache", _CACHES, "cache"),
+    Row("web-database", _CACHES, "database"),
+    Row("training-scheduler", _TRAINING, "scheduler"),
+    Row("training-worker", _TRAINING, "worker"),
+)
+
+ROWS = {
+    **CORE_ROWS,
+    **{name: Row(name, tuple(scenarios)) for name, scenarios in _OTHER_PROTOCOLS.items()},
+    **{row.protocol: row for row in _PARTS_OF_SYSTEMS},
+}
