@@ -42,7 +42,7 @@ class FixedVoters(RaftServer):
         assert not self.configuration.voters_outgoing
         super().advance_commit_index(ctx)
 """
-FINDING = "The failure needs cooperative termination."
+FINDING = "In this scenario, the failure needs cooperative termination."
 NEEDS = {
     "class": "Uncooperative",
     "options": [
@@ -124,7 +124,7 @@ def test_a_seeded_bug_gets_a_finding_but_no_offer_and_no_rerun(monkeypatch) -> N
     scenario = sb.load("fuzz-raft", mistake="votes-twice")
     found = needed_options.needs_of_failures(scenario, ["linearizable"], rows)
     lines = needs_lines([{"needs": found["linearizable"]}])
-    assert [*lines] == ["The failure needs lease reads."]
+    assert [*lines] == ["In this scenario, the failure needs lease reads."]
 
 
 def test_offers_for_several_failures_do_not_contradict_each_other() -> None:
@@ -136,8 +136,9 @@ def test_offers_for_several_failures_do_not_contradict_each_other() -> None:
         {"kind": "recovers", "needs": {"class": "Mine", "options": [three]}},
     ]
     assert [*needs_lines(failures)] == [
-        'The failure "linearizable" needs learners, and probably needs five nodes.',
-        'The failure "recovers" needs three nodes.',
+        'In this scenario, the failure "linearizable" needs learners, '
+        "and probably needs five nodes.",
+        'In this scenario, the failure "recovers" needs three nodes.',
         "If Mine does not support three nodes, fuzz it with --set nodes=5",
         "If Mine does not support learners, fuzz it with --set draw.membership=off",
     ]

@@ -22,14 +22,15 @@ def needs_lines(failures: Sequence[Failure]) -> Iterator[str]:
         if "needs" in failure:
             by_finding.setdefault(_finding(failure["needs"]), []).append(failure)
     for finding, alike in [*by_finding.items()][:_MAX_FINDINGS]:
-        yield from wrapped(f"{_subject(alike, len(failures))} {finding}.")
+        # The other settings of this scenario may be all that hides the bug without the option.
+        yield from wrapped(f"In this scenario, {_subject(alike, len(failures))} {finding}.")
     yield from _offers([failure["needs"] for failure in failures if "needs" in failure])
 
 
 def _subject(alike: Sequence[Failure], n_kinds: int) -> str:
     if len(alike) == n_kinds:
-        return "The failure" if n_kinds == 1 else "Each failure"
-    first = f'The failure "{alike[0]["kind"]}"'
+        return "the failure" if n_kinds == 1 else "each failure"
+    first = f'the failure "{alike[0]["kind"]}"'
     return first if len(alike) == 1 else f"{first}, like {pluralize(len(alike) - 1, 'other')},"
 
 
