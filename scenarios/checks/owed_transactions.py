@@ -195,7 +195,10 @@ class OwedTransactions:
         """Say which transactions need not commit, or return "" if all must."""
         if not self._out_of_reach:
             return ""
-        text = f"no service is owed to a transaction that needs {format_nodes(self._out_of_reach)}"
+        nodes = format_nodes(self._out_of_reach)
+        verb = "stays" if len(self._out_of_reach) == 1 else "stay"
+        text = f"no service is owed to a transaction that needs {nodes}"
+        text += f", which {verb} down, paused or cut off"
         if self._blocked:
             text += f", or a key that is locked in doubt at {format_nodes(self._blocked)}"
         return text

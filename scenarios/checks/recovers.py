@@ -22,9 +22,9 @@ from splitbrain.scenarios.checks.healing import healing_time_us, is_over
 from splitbrain.scenarios.checks.recovery_period import ANY as ANY
 from splitbrain.scenarios.checks.recovery_period import MIN_FAILURES as MIN_FAILURES
 from splitbrain.scenarios.checks.recovery_period import RECOVERS as RECOVERS
-from splitbrain.scenarios.checks.recovery_period import SWITCH_OFF, backlog_at, name_types
 from splitbrain.scenarios.checks.recovery_period import Recovery as Recovery
 from splitbrain.scenarios.checks.recovery_period import Relapse as Relapse
+from splitbrain.scenarios.checks.recovery_period import backlog_at, name_types
 from splitbrain.scenarios.checks.recovery_period import describe_calls as describe_calls
 from splitbrain.scenarios.checks.recovery_period import name_of as name_of
 from splitbrain.scenarios.checks.tolerance import Core, default_bound_us
@@ -84,10 +84,7 @@ def allow_refusal(scenario: Scenario, kinds: Iterable[type]) -> str:
     """Say how to let a subclass refuse these types, besides those that it already may."""
     allowed = tolerance.parameters_of(scenario).get("may_refuse", ())
     names = f"[{', '.join(sorted({*allowed, *map(name_of, kinds)}))}]"
-    return (
-        f"If the refusal is correct, put `recovers: {{may_refuse: {names}}}` in `checks`; "
-        f'for a `fuzz-*` scenario, pass `--set "checks.recovers.may_refuse={names}"`'
-    )
+    return f'If the refusal is correct, pass `--set "checks.recovers.may_refuse={names}"`'
 
 
 def listed_bound_us(scenario: Scenario) -> int | None:
@@ -163,7 +160,7 @@ def why_not_checked(run: RunResult) -> str:
     """Say why a run has no period in which it must recover."""
     scenario = run.scenario
     if listed_bound_us(scenario) == OFF:
-        return f"the scenario has {SWITCH_OFF}"
+        return "the scenario has `recovers: {bound: off}`"
     if not is_enabled(scenario):
         return "the nemesis has `mode: safety`" if scenario.checks else "the scenario has no checks"
     core = tolerance.final_core(run)

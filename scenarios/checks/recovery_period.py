@@ -53,7 +53,9 @@ MIN_FAILURES = 3  # a call or two may still meet a connection that a fault broke
 # See `Recovery.fails_as_badly`.
 _RECENT_CALLS = 8  # how many of the control run's calls count as its latest
 _MAX_CHANCE = 1e-6  # failures that are more probable than this may be due to chance
-SWITCH_OFF = "`recovers: {bound: off}`"
+# Advice names options, because whoever fuzzes a class has no scenario file to edit.
+SWITCH_OFF = "`--set checks.recovers.bound=off`"
+TOLERATE_NONE = "`--set checks.recovers.tolerates=none`"
 
 
 @dataclass(frozen=True, slots=True)
@@ -346,22 +348,17 @@ class Recovery:
         if self.core is not None and tolerance.has_control(run.scenario):
             return (
                 "The bundled Raft serves in this scenario. If your design needs more than a "
-                "majority, as with flexible quorums, put `recovers: {tolerates: none}` in `checks`"
+                f"majority, as with flexible quorums, pass {TOLERATE_NONE}"
             )
         control = describe_control(self.faults_of_control(run))
         evidence = f"{control[0].upper()}{control[1:]}, such operations succeed."
         longer = format_duration(5 * self.bound_us)
+        advice = f"{evidence} To allow more time, pass `--set checks.recovers.bound={longer}`"
         if self.core is not None and tolerance.has_lasting_faults(run):
             return (
-                f"{evidence} To allow more time, give `recovers` "
-                f"the parameter `bound: {longer}`. If the system need not serve under these "
-                "faults, put `recovers: {tolerates: none}` in `checks`"
+                f"{advice}. If the system need not serve under these faults, pass {TOLERATE_NONE}"
             )
-        return (
-            f"{evidence} To allow more time, add "
-            f"`recovers: {{bound: {longer}}}` to `checks`. If the refusal is correct, reply with "
-            f"`ok`, or add {SWITCH_OFF}"
-        )
+        return f"{advice}. If the refusal is correct, reply with `ok`, or pass {SWITCH_OFF}"
 
     def _silence(self, run: RunResult, unanswered: Sequence[type]) -> Result:
         """Return the result for types that get no answer, although the faults are not to blame."""
@@ -404,12 +401,12 @@ class Recovery:
             return (
                 f"no {subject} succeeded after the last fault ended at {healed}, but the last one "
                 f"was invoked at {last_invoked}: {outcomes}. To test recovery, invoke operations "
-                f"for longer; to skip it, add {SWITCH_OFF} to `checks`"
+                f"for longer; to skip it, pass {SWITCH_OFF}"
             )
         return (
             f"no {subject} succeeded from the end of the last fault at {healed} to "
             f"{format_duration(busy_until_us)}: {outcomes}. Check that the nodes restart and the "
-            f"clients reconnect; if this is correct, add {SWITCH_OFF} to `checks`"
+            f"clients reconnect; if this is correct, pass {SWITCH_OFF}"
         )
 
     @property

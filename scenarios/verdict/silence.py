@@ -71,9 +71,7 @@ _SILENT_REPETITIONS = 5
 _MARGIN = 4
 _TICKS = 256  # the steps of a wait
 _TICKS_PER_ATTEMPT = 16
-_ALLOW_SILENCE = (
-    f"If that is correct, put {SWITCH_OFF} in `checks`, or pass `--set checks.recovers.bound=off`"
-)
+_ALLOW_SILENCE = f"If that is correct, pass {SWITCH_OFF}"
 
 Calls = list[OperationRecord]
 

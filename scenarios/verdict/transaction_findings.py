@@ -7,7 +7,9 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime.text import join_first, join_with_and
 from splitbrain.scenarios.checks import recovers
+from splitbrain.scenarios.checks.failed_operations import describe_failures
 from splitbrain.scenarios.checks.owed_transactions import OwedTransactions, is_read_only
+from splitbrain.scenarios.checks.recovery_period import TOLERATE_NONE
 from splitbrain.scenarios.checks.resent_messages import Resend
 from splitbrain.scenarios.checks.transaction_names import name_transactions
 from splitbrain.scenarios.runs.fault_entries import name_fault
@@ -22,7 +24,7 @@ if TYPE_CHECKING:
     from splitbrain.sim.check.result import Result
 
 _MAX_NAMED_KEYS = 4
-_OPT_OUT = "put `recovers: {tolerates: none}` in `checks`"
+_OPT_OUT = f"pass {TOLERATE_NONE}"
 
 
 def describe_longer_run(run: RunResult) -> str:
@@ -46,7 +48,7 @@ def report_failed_commit(
         f"{last.node} cannot commit a {kind} on {keys}, although its nodes are up and connected, "
         f"and no message is lost from {format_duration(calm_us)} on: "
         f"{recovers.describe_calls(run, attempts)}. It commits in a new cluster, so look for a "
-        "lock that is never released, or a node that never stops refusing. If the refusal is "
+        "lock that is never released, or a node that never resumes its service. If that is "
         f"correct, {_OPT_OUT}"
     )
     return Evidence().violate(
@@ -54,22 +56,42 @@ def report_failed_commit(
     )
 
 
-def report_refusal(run: RunResult, owed: OwedTransactions, failed: OperationRecord) -> Result:
+def describe_departure(run: RunResult, calls: Sequence[OperationRecord]) -> str:
+    """Say that only the bundled class commits a transaction, given the subclass's attempts."""
+    return (
+        f"even in a new cluster without faults, {run.scenario.kinds.classes[0].__name__} never "
+        f"commits one ({describe_failures(calls)}), although the bundled class always does"
+    )
+
+
+def report_no_reads(departure: str) -> Result:
+    """Return the inconclusive result for a subclass that commits writes, but no reads."""
+    return _inconclusive(f"no transaction that reads has committed; {departure}")
+
+
+def report_no_commit(
+    run: RunResult, owed: OwedTransactions, failed: OperationRecord, departure: str
+) -> Result:
     """Return the inconclusive result for a kind of transaction that has committed nowhere."""
     nodes = format_nodes(owed.nodes_of(failed))
     if is_read_only(failed):
-        why = (
-            f"no read-only transaction that needs {nodes} has committed. One does not commit even "
-            "in a new cluster without faults, although one that writes the same keys does"
+        absence = f"no read-only transaction that needs {nodes} has committed"
+        cause = (
+            "one does not commit even in a new cluster without faults, although one that writes "
+            "the same keys does"
         )
     else:
         calls = recovers.describe_calls(run, owed.similar_calls(failed))
-        why = (
-            f"no transaction that needs {nodes} has committed: {calls}. One aborts even in a new "
-            "cluster without faults, so look for a bug in the voting, or a `vote_timeout` below "
-            "the round trip"
+        absence = f"no transaction that needs {nodes} has committed: {calls}"
+        cause = (
+            "one fails even in a new cluster without faults, so look for a bug in the voting, or "
+            "a `vote_timeout` below the round trip"
         )
-    return Evidence().lacks(SERVICE_RESUMES, f"{why}. If the refusal is correct, {_OPT_OUT}")
+    return _inconclusive(f"{absence}; {departure or cause}")
+
+
+def _inconclusive(why: str) -> Result:
+    return Evidence().lacks(SERVICE_RESUMES, f"{why}. If that is correct, {_OPT_OUT}")
 
 
 def report_resend(run: RunResult, resend: Resend, calm_us: int) -> Result:

@@ -22,16 +22,19 @@ keys the other lasting faults excuse.
 The latency alone may exceed the vote timeout, and a subclass may refuse some transactions by
 design. So there is a violation only if the same transaction commits in new clusters without faults.
 If it does not, and the run committed nothing like it either, the run is inconclusive: a subclass
-that never commits across nodes must not pass on its local transactions.
+that never commits across nodes must not pass on its local transactions, nor one that never reads on
+its writes. The report then says whether the bundled class commits that transaction.
 """
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from copy import copy
 from dataclasses import replace
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, NamedTuple, Self
 
+from splitbrain.protocols.commit.transactions import Transact
 from splitbrain.protocols.values import MINUTE, MS, NodeId
 from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.commit import is_read_back
@@ -48,15 +51,18 @@ from splitbrain.scenarios.checks.owed_transactions import (
 from splitbrain.scenarios.checks.resent_messages import Resend, await_quiescence
 from splitbrain.scenarios.checks.tolerance import demands_commits
 from splitbrain.scenarios.checks.violation_kinds import error_as_violation
+from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.caveats import Caveat
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.verdict import transaction_findings as findings
+from splitbrain.scenarios.verdict.bundled_control import as_bundled
 from splitbrain.scenarios.verdict.experiment import NEVER_EXTENDED, Experiment, Outcome, is_violated
 from splitbrain.scenarios.verdict.simulator import Simulation, Simulator, Target, without_checks
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.cluster import Cluster, OperationRecord
 from splitbrain.sim.cluster.node import RunError
 from splitbrain.sim.faults.plan import Plan
+from splitbrain.sim.validation import FieldError
 
 if TYPE_CHECKING:
     from splitbrain.sim.check.result import Result
@@ -273,7 +279,27 @@ class TransactionProbe(Experiment):
     def _commits_in_new_clusters(
         self, node: NodeId, transaction: Any, simulator: Simulator
     ) -> bool:
-        scenario = replace(without_checks(self.first.scenario), workload=())
+        runs = self._try_in_new_clusters(self.first.scenario, node, transaction, simulator)
+        return all(map(_has_committed, runs))
+
+    def _find_departure(self, node: NodeId, transaction: Any, simulator: Simulator) -> str:
+        """Say that only the bundled class commits this in new clusters, or return ""."""
+        scenario = self.first.scenario
+        try:
+            controls = self._try_in_new_clusters(as_bundled(scenario), node, transaction, simulator)
+            if not all(map(_has_committed, controls)):
+                return ""
+        except FieldError:  # the scenario needs something that only the subclass has
+            return ""
+        runs = list(self._try_in_new_clusters(scenario, node, transaction, simulator))
+        if any(run.error or _has_committed(run) for run in runs):
+            return ""
+        return findings.describe_departure(self.first, [run.history[-1] for run in runs])
+
+    def _try_in_new_clusters(
+        self, scenario: Scenario, node: NodeId, transaction: Any, simulator: Simulator
+    ) -> Iterator[RunResult]:
+        scenario = replace(without_checks(scenario), workload=())
 
         def script(run: Simulation) -> RunResult:
             cluster = run.cluster
@@ -287,11 +313,8 @@ class TransactionProbe(Experiment):
                 return replace(run.result(), error=error)
             return run.result()
 
-        seeds = range(self.first.seed, self.first.seed + _CONTROLS)
-        controls = (
-            simulator.run_variant(scenario, seed, script=script, plan=Plan()) for seed in seeds
-        )
-        return all(not run.error and has_succeeded(run.history[-1]) for run in controls)
+        for seed in range(self.first.seed, self.first.seed + _CONTROLS):
+            yield simulator.run_variant(scenario, seed, script=script, plan=Plan())
 
     # -- results --------------------------------------------------------------------------
 
@@ -319,11 +342,27 @@ class TransactionProbe(Experiment):
         first, owed = self.first, OwedTransactions(self.first)
         attempts = owed.similar_calls(failed)
         finding = "a transaction on the same keys may abort even in a new cluster without faults"
+        if departure := self._find_departure(failed.node, failed.call, simulator):
+            finding = f"a transaction on the same keys fails; {departure}"
+            if of_reads := self._find_departure_of_reads(failed, simulator):
+                recovers.set_result(first, findings.report_no_reads(of_reads))
+                return Outcome(finding)
         if any(map(has_succeeded, attempts)) or self._is_read_unlucky(failed, owed, simulator):
             caveat = Caveat.unchecked_service(finding)
             return Outcome(caveat.text, caveat=caveat)
-        recovers.set_result(first, findings.report_refusal(first, owed, failed))
+        recovers.set_result(first, findings.report_no_commit(first, owed, failed, departure))
         return Outcome(finding)
+
+    def _find_departure_of_reads(self, failed: OperationRecord, simulator: Simulator) -> str:
+        """Return the departure if a write has failed only because the subclass commits no read."""
+        call: Any = failed.call
+        committed = (one.call for one in self.first.history if has_succeeded(one))
+        has_read = any(isinstance(one, Transact) and one.read for one in committed)
+        if has_read or not call.read or is_read_only(failed):
+            return ""
+        if not self._commits_in_new_clusters(failed.node, replace(call, read=()), simulator):
+            return ""
+        return self._find_departure(failed.node, Transact(call.read), simulator)
 
     def _is_read_unlucky(
         self, failed: OperationRecord, owed: OwedTransactions, simulator: Simulator
@@ -334,6 +373,10 @@ class TransactionProbe(Experiment):
         call: Any = failed.call
         writing = owed.transaction_for(Demand(failed.node, call.read))
         return writing is None or not self._commits_in_new_clusters(failed.node, writing, simulator)
+
+
+def _has_committed(run: RunResult) -> bool:
+    return not run.error and has_succeeded(run.history[-1])
 
 
 def _is_violation(result: Result | None) -> bool:

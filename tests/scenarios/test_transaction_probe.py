@@ -148,9 +148,12 @@ def test_leak_is_found_under_a_loss_that_never_ends():
 @pytest.mark.parametrize(
     ("fault", "excuse"),
     [
-        ({"crash": "n1"}, "needs n1, or a key that is locked in doubt at n2, n3;"),
-        ({"crash": "n3"}, "needs n3;"),
-        ({"partition": {"from": "n1", "to": ["n3"]}}, "needs n3, or a key that is locked in doubt"),
+        ({"crash": "n1"}, "cut off, or a key that is locked in doubt at n2, n3;"),
+        ({"crash": "n3"}, "needs n3, which stays down, paused or cut off;"),
+        (
+            {"partition": {"from": "n1", "to": ["n3"]}},
+            "n3, which stays down, paused or cut off, or",
+        ),
     ],
 )
 def test_note_says_which_transactions_a_lasting_fault_excuses(fault, excuse):
@@ -163,7 +166,7 @@ def test_note_says_which_transactions_a_lasting_fault_excuses(fault, excuse):
 def test_no_transaction_is_owed_over_a_relay_that_is_gone(fault):
     line = {"line": None, "mode": "hops"}  # n1 reaches n3 only through n2
     run = sb.run(scenario_of("2pc", {"at": "700ms", **fault}, topology=line), trace=False)
-    assert run.passed and "needs n2, n3;" in " ".join(run.recovery_notes)
+    assert run.passed and "needs n2, n3, which stay down" in " ".join(run.recovery_notes)
 
 
 def test_note_names_the_lasting_delay_that_the_longer_run_leaves_out():

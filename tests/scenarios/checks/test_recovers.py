@@ -37,7 +37,7 @@ def failed_checks(result):
 def test_a_store_that_never_recovers_is_violated(symptom, expected):
     result = run(restart=FOREVER, symptom=symptom)
     assert failed_checks(result) == ["recovers"]
-    assert expected in result.verdict.why and "recovers: {bound: 5m}" in result.verdict.why
+    assert expected in result.verdict.why and "checks.recovers.bound=5m" in result.verdict.why
     assert symptom == "hangs" or "× still starting" in result.verdict.why
 
 

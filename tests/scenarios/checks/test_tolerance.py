@@ -53,7 +53,7 @@ def test_a_raft_that_needs_every_server_is_violated_where_raft_holds(fault):
 
 
 def test_the_line_that_a_violation_prints_restores_the_demand_of_faults_that_end():
-    assert "`recovers: {tolerates: none}`" in run(UNANIMOUS, CRASH).verdict.why
+    assert "`--set checks.recovers.tolerates=none`" in run(UNANIMOUS, CRASH).verdict.why
     excused = run(UNANIMOUS, CRASH, checks=["auto", {"recovers": {"tolerates": "none"}}])
     assert excused.passed and "service was not checked" in excused.notes[0].lower()
 

@@ -42,6 +42,30 @@ class NeedsAWrite(TwoPhaseCommit):
             ctx.reply(id, sb.fail("aborted: nothing to do"))
 
 
+class OnlyWrites(TwoPhaseCommit):
+    def vote_yes(self, ctx, record, found):
+        if record.read:
+            self.vote_no(ctx, record.coordinator, record)
+        else:
+            super().vote_yes(ctx, record, found)
+
+
+class IgnoresReadOnly(TwoPhaseCommit):
+    def begin_transaction(self, ctx, id, op):
+        if op.write or op.add:
+            super().begin_transaction(ctx, id, op)
+
+
+class HidesOneKey(TwoPhaseCommit):
+    """A correct design, in which nobody may read `n2/a`."""
+
+    def begin_transaction(self, ctx, id, op):
+        if "n2/a" in op.read:
+            ctx.reply(id, sb.fail("secret"))
+        else:
+            super().begin_transaction(ctx, id, op)
+
+
 class NeedsAWriteAfterRestart(TwoPhaseCommit):
     def vote_yes(self, ctx, record, found):
         if self.boots > 1 and not record.writes:
@@ -185,6 +209,25 @@ def test_assumed_transactions_write_two_keys_on_a_shard():
 def test_class_that_refuses_every_read_only_transaction_is_inconclusive():
     result = dict(sb.run(scenario_of(NeedsAWrite), trace=False).checks)["recovers"]
     assert result.verdict == "unknown" and "no read-only transaction" in result.why
+
+
+def test_class_that_commits_no_read_is_inconclusive_and_compared_with_the_bundled_one():
+    result = dict(sb.run(scenario_of(OnlyWrites), trace=False).checks)["recovers"]
+    assert result.verdict == "unknown" and "no transaction that reads has committed" in result.why
+    assert "OnlyWrites never commits one" in result.why and "bundled class always" in result.why
+    assert "`--set checks.recovers.tolerates=none`" in result.why
+    assert sb.run(scenario_of(OnlyWrites), trace=False, checks__recovers__tolerates="none").passed
+
+
+def test_unanswered_read_only_transaction_is_not_called_a_refusal():
+    why = dict(sb.run(scenario_of(IgnoresReadOnly), trace=False).checks)["recovers"].why
+    assert "12 × no answer" in why and "refus" not in why
+
+
+def test_class_that_hides_one_key_passes_with_a_caveat_that_names_the_control():
+    workload = [*WRITES, transaction("300ms", read=["n2/b"])]
+    run = sb.run(scenario_of(HidesOneKey, workload=workload), trace=False)
+    assert run.passed and "although the bundled class always does" in " ".join(run.recovery_notes)
 
 
 def test_read_only_transaction_must_commit_after_a_restart():
