@@ -60,7 +60,8 @@ def test_a_failing_campaign_is_short_and_its_commands_run(
     lines = output.splitlines()
     assert len(lines) <= 25 and max(map(len, lines)) <= 100
     assert [line for line in lines if "converged" in line] == [
-        f"VIOLATED  1 seed ({FIRST_BAD}): converged"
+        f"first failure, in seed {FIRST_BAD}: converged",
+        f"VIOLATED  1 seed ({FIRST_BAD}): converged",
     ]
     assert splitbrain(*suggested(output, "repeat")).exit_code == 1
     shrunk = splitbrain(*suggested(output, "minimize"), "--runs", 3).stdout
