@@ -171,6 +171,8 @@ def test_every_check_of_a_bundled_scenario_suits_its_protocol():
         raw = read_raw(name, inline=False)
         for entry in raw.get("checks") or ():
             check = entry if isinstance(entry, str) else next(iter(entry))
+            if check == "recovers" and entry != check and "bound" not in entry[check]:
+                check = "progress"  # `may_refuse` and `tolerates` also suit calls without clients
             if check != "converged" or entry == check:  # with `field`, it suits any protocol
                 used.setdefault(parse_kinds(raw["protocol"]), set()).add(check)
     assert len(used) > 30
