@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import ExitStack, suppress
+from contextlib import AbstractContextManager, nullcontext, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 from time import monotonic
@@ -188,9 +188,11 @@ def _settings(vary: object, changes: Mapping[str, Any]) -> list[Vary]:
     """Convert ``vary`` to plain data. ``changes`` may hold lists that were meant to be varied."""
     if not isinstance(vary, Mapping):
         lists = {
-            name: one for name, one in changes.items() if isinstance(one, list | tuple | range)
+            name.replace("__", "."): value
+            for name, value in changes.items()
+            if isinstance(value, list | tuple | range)
         }
-        example = {name.replace("__", "."): one for name, one in lists.items()} or {"nodes": [3, 5]}
+        example = lists or {"nodes": [3, 5]}
         raise ArgumentError(
             f"vary: expected a dict of settings and their values, got {vary!r}; "
             f"write sb.sweep(scenario, {example!r})"
@@ -206,6 +208,30 @@ def _settings(vary: object, changes: Mapping[str, Any]) -> list[Vary]:
 
 class _TimeLimitReached(Exception):
     pass
+
+
+class _WallClockLimit:
+    def __init__(self, limit_s: float | None) -> None:
+        self._limit_s = limit_s
+        self._start_s = monotonic()
+
+    def enforce(self) -> None:
+        if self._limit_s is not None and monotonic() - self._start_s >= self._limit_s:
+            raise _TimeLimitReached
+
+
+class _MissingMetricNotice:
+    """Reports a mistyped metric early, from the first run that ends without an error."""
+
+    def __init__(self, metrics: Sequence[str], advise: Callable[[str], None]) -> None:
+        self._unchecked = list(metrics)
+        self._advise = advise
+
+    def inspect(self, row: dict[str, Any]) -> None:
+        if self._unchecked and row["verdict"] != "error":
+            for text in missing_metric_notes(row, self._unchecked):
+                self._advise(text)
+            self._unchecked.clear()
 
 
 @dataclass(slots=True)
@@ -237,38 +263,27 @@ class SweepRunner:
             CampaignError: If a metric's family is unknown. Nothing has run by then.
         """
         families = families_of(metrics, self.plan.raw.get("metrics") or ())
-        unchecked = [*metrics]
-        start = monotonic()
-        store: Store | None = None
+        time_limit = _WallClockLimit(time_s)
+        missing_metrics = _MissingMetricNotice(metrics, advise)
 
-        def add(row: dict[str, Any]) -> None:
-            self.rows[row["job"]] = row
+        with self._open_store(resume=resume) as store, suppress(_TimeLimitReached):
             if store is not None:
-                store.append_row(row)
-            # After the last run, `result` refuses a missing metric instead.
-            if unchecked and row["verdict"] != "error" and len(self.rows) < len(self.plan):
-                for text in missing_metric_notes(row, unchecked):
-                    advise(text)
-                unchecked.clear()
-            expired = time_s is not None and monotonic() - start >= time_s
-            if expired and len(self.rows) < len(self.plan):
-                raise _TimeLimitReached
-
-        with ExitStack() as stack, suppress(_TimeLimitReached):
-            if self.folder is not None:
-                check_writable(self.folder)
-                store = stack.enter_context(Store(self.folder, self.plan, resume=resume))
-                # The other rows stay in the file until their replacements arrive.
-                usable = [row for row in store.done if row["metrics"].keys() >= set(families)]
-                self.rows.update((row["job"], row) for row in usable)
-                if lacking := len(store.done) - len(usable):
+                if lacking := self._restore_rows(store, families):
                     advise(f"repeating {pluralize(lacking, 'stored run')}, to add a metric")
                 families = (*stored_families(store.done), *families)
+
+            def keep(row: dict[str, Any]) -> None:
+                self._record_row(row, store)
+                # After the last run nothing is left to stop, and `result` refuses a missing metric.
+                if len(self.rows) < len(self.plan):
+                    missing_metrics.inspect(row)
+                    time_limit.enforce()
+
             rows = run_sweep(
                 self.plan,
                 workers=worker_count(workers),
                 done=[*self.rows.values()],
-                keep=add,
+                keep=keep,
                 progress=progress,
                 seed_s=seed_s,
                 inputs=None if store is None else store.inputs,
@@ -278,24 +293,44 @@ class SweepRunner:
             if store is not None:
                 store.finish(rows)
 
+    def _open_store(self, *, resume: bool) -> AbstractContextManager[Store | None]:
+        if self.folder is None:
+            return nullcontext()
+        check_writable(self.folder)
+        return Store(self.folder, self.plan, resume=resume)
+
+    def _restore_rows(self, store: Store, families: Sequence[str]) -> int:
+        """Load the stored rows that have all metric ``families``, and return how many lack one.
+
+        Those that lack one stay in the file until their replacements arrive.
+        """
+        usable = [row for row in store.done if row["metrics"].keys() >= set(families)]
+        self.rows.update((row["job"], row) for row in usable)
+        return len(store.done) - len(usable)
+
+    def _record_row(self, row: dict[str, Any], store: Store | None) -> None:
+        self.rows[row["job"]] = row
+        if store is not None:
+            store.append_row(row)
+
     def result(self, metrics: Sequence[str]) -> SweepResult:
         """Summarize the runs completed so far, and store the choice of ``metrics`` with them."""
-        plan, rows = self.plan, tuple(self.rows[job] for job in sorted(self.rows))
+        plan = self.plan
+        rows = tuple(self.rows[job] for job in sorted(self.rows))
         chosen = tuple(choose_metrics(rows, metrics))
         if metrics and rows and self.folder is not None:
             write_chosen_metrics(self.folder, chosen)
-        asked = chosen if metrics else ()
         many = ManyRuns(
-            "sweep",
-            plan.name,
-            plan.digest,
-            plan.seeds,
-            rows,
-            plan.vary,
-            asked,
-            plan.faults,
-            plan.fault_nouns,
-            plan.link,
+            what="sweep",
+            name=plan.name,
+            digest=plan.digest,
+            seeds=plan.seeds,
+            rows=rows,
+            vary=plan.vary,
+            metrics=chosen if metrics else (),
+            faults=plan.faults,
+            fault_nouns=plan.fault_nouns,
+            link=plan.link,
         )
         complete = len(rows) == len(plan)
         totals = Tally(rows).to_json(stopped_early=not complete)
@@ -305,11 +340,11 @@ class SweepRunner:
         if plan.completion is not None:
             summary |= plan.completion.to_json()
         return SweepResult(
-            many,
-            chosen,
-            summary,
-            complete,
-            self.folder,
+            many=many,
+            metrics=chosen,
+            summary=summary,
+            complete=complete,
+            folder=self.folder,
             _completion=plan.completion,
             _assumed_duration=plan.assumed_duration,
         )

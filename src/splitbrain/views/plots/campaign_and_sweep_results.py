@@ -64,11 +64,11 @@ def _campaign(folder: Path) -> ManyRuns:
     identity = json.loads((folder / CAMPAIGN).read_bytes())
     rows = sorted(_rows(folder / SEEDS), key=lambda row: int(row["seed"]))
     return ManyRuns(
-        "campaign",
-        identity["scenario"],
-        digest_of(identity),
-        tuple(row["seed"] for row in rows),
-        tuple({"settings": {}, **row} for row in rows),
+        what="campaign",
+        name=identity["scenario"],
+        digest=digest_of(identity),
+        seeds=tuple(row["seed"] for row in rows),
+        rows=tuple({"settings": {}, **row} for row in rows),
     )
 
 
@@ -78,16 +78,16 @@ def _sweep(path: Path) -> ManyRuns:
         if not (isinstance(row, dict) and has_required_fields(row)):
             raise ValueError(f"line {line} of {path.name} is damaged; --resume runs it again")
     return ManyRuns(
-        "sweep",
-        header["scenario"],
-        header["digest"],
-        tuple(header["seeds"]),
-        tuple(sorted(rows, key=lambda row: int(row["job"]))),
-        tuple((setting, tuple(values)) for setting, values in header["vary"]),
-        read_chosen_metrics(path.parent),
-        tuple(map(str, header.get("faults", ()))),
-        tuple(map(str, header.get("fault_nouns", ()))),
-        str(header.get("link", "")),
+        what="sweep",
+        name=header["scenario"],
+        digest=header["digest"],
+        seeds=tuple(header["seeds"]),
+        rows=tuple(sorted(rows, key=lambda row: int(row["job"]))),
+        vary=tuple((setting, tuple(values)) for setting, values in header["vary"]),
+        metrics=read_chosen_metrics(path.parent),
+        faults=tuple(map(str, header.get("faults", ()))),
+        fault_nouns=tuple(map(str, header.get("fault_nouns", ()))),
+        link=str(header.get("link", "")),
     )
 
 
