@@ -1,8 +1,12 @@
 """Generates short scenarios of the core protocols, with varied timing, networks and faults.
 
-`python -m tests.scenarios.completion.generated FIRST LAST` runs the scenarios with these numbers,
-which are their seeds too. It prints those that do not hold, counts the verdicts, and exits with 1
-if a run is violated.
+`short_scenario` mostly stays where time bounds can be derived. `deployed_scenario` puts the same
+scenario into an environment as users have them: clocks drift, not all nodes are linked, disks and
+nodes are slow, and some faults never end.
+
+`python -m tests.scenarios.completion.generated FIRST LAST` runs the deployed scenarios with these
+numbers, which are their seeds too. It prints those that do not hold, counts the verdicts and the
+runs that checked nothing, and exits with 1 if a run is violated.
 """
 
 import json
@@ -22,6 +26,8 @@ WITHOUT_BOUND = {
     "phi-accrual": ["strong-completeness", "eventually-perfect", "timely-detection"],
 }
 _OFFSETS = ("-30s", "-2s", "-50ms", "300us", "50ms", "2s", "1h")
+# From a quartz crystal to a virtual machine whose clock is broken.
+_DRIFTS_PPM = (50, 50, 100, 200, 500, 1_000, 10_000, 100_000, 300_000)
 _REPLICATION = (
     *({}, {}, {"pipeline": False}, {"noop": False}, {"fast_backup": False}, {"batch": "20ms"}),
     *({"max_batch": 1, "window": 2}, {"snapshot_every": 5}, {"snapshot_every": 3, "chunk": 1}),
@@ -40,7 +46,7 @@ def short_scenario(number):
         scenario["link"] = _link(rng)
     if rng.random() < 0.7:
         scenario["parameters"] = _parameters(rng, protocol)
-    unit_ms = 300 if protocol in ("raft", "2pc") else 1300
+    unit_ms = _unit_ms(protocol)
     n_faults = rng.choice([0, 1, 1, 2, 2, 3, 4])
     start = rng.choice([120, 400]) if rng.random() < 0.08 else 0  # in units
     scenario["faults"] = [_fault(rng, protocol, n_nodes, unit_ms, start) for _ in range(n_faults)]
@@ -58,6 +64,85 @@ def short_scenario(number):
         scenario["nodes"] = n_nodes
         scenario["topology"] = _topology(rng, n_nodes)
     return scenario
+
+
+def _unit_ms(protocol):
+    return 300 if protocol in ("raft", "2pc") else 1300
+
+
+def deployed_scenario(number):
+    """Return `short_scenario` in a drawn environment. About a third stay as they are."""
+    rng = Random(f"environment {number}")
+    scenario = short_scenario(number)
+    protocol = scenario["protocol"]
+    n_nodes = scenario.get("nodes", 5)
+    has_log = protocol in ("raft", "2pc")
+    if rng.random() < 0.3:
+        _add_drift(rng, scenario, n_nodes)
+    # Hardly anyone runs a log over a sparse graph, whereas gossip is made for one.
+    if rng.random() < (0.05 if has_log else 0.25):
+        scenario["nodes"] = n_nodes
+        scenario["topology"] = _sparse_topology(rng, n_nodes)
+    if rng.random() < (0.3 if has_log else 0.05):
+        scenario["disk"] = {"sync": rng.choice(["500us", "2ms", "1ms..10ms", "20ms", "150ms"])}
+    if rng.random() < 0.1:
+        scenario["service"] = rng.choice(["100us", "100us..1ms", "2ms"])
+    if rng.random() < (0.25 if has_log else 0.1):
+        scenario["faults"].append(_slowdown(rng, protocol, n_nodes))
+    if rng.random() < 0.2:
+        scenario["faults"].append(_lasting_fault(rng, protocol, n_nodes))
+    return scenario
+
+
+def _add_drift(rng, scenario, n_nodes):
+    def ppm():
+        return rng.choice([1, -1]) * rng.choice(_DRIFTS_PPM)
+
+    nodes = [f"n{number}" for number in range(1, n_nodes + 1)]
+    if rng.random() < 0.25:
+        times = _times(rng, scenario["protocol"], lasts=rng.random() < 0.5)
+        scenario["faults"].append({**times, "clock_drift": rng.choice(nodes), "ppm": ppm()})
+        return
+    clocks = scenario.setdefault("clocks", {})
+    for node in rng.choice([[rng.choice(nodes)], nodes]):
+        clocks[node] = {**clocks.get(node, {}), "ppm": ppm()}
+
+
+def _sparse_topology(rng, n_nodes):
+    tree = [[f"n{number // 2}", f"n{number}"] for number in range(2, n_nodes + 1)]
+    routed_tree = {"edges": tree, "mode": "hops"}
+    return rng.choice(["ring", "ring", "line", "star", {"edges": tree}, routed_tree])
+
+
+def _times(rng, protocol, lasts):
+    unit_ms = _unit_ms(protocol)
+    times = {"at": f"{rng.randint(1, 10) * unit_ms}ms", "optional": True}
+    if not lasts:
+        times["for"] = f"{rng.randint(2, 15) * unit_ms}ms"
+    return times
+
+
+def _slowdown(rng, protocol, n_nodes):
+    times = _times(rng, protocol, lasts=rng.random() < 0.5)
+    target = rng.choice([f"n{rng.randint(1, n_nodes)}", {"random": 1}, "all"])
+    if protocol in ("raft", "2pc") and rng.random() < 0.6:
+        delay = rng.choice(["5ms", "30ms", "200ms", "1500ms"])
+        return {**times, "disk": target, "fault": "slow", "delay": delay}
+    return {**times, "slow": target, "factor": rng.choice([2, 5, 20])}
+
+
+def _lasting_fault(rng, protocol, n_nodes):
+    times = _times(rng, protocol, lasts=True)
+    named = f"n{rng.randint(1, n_nodes)}"
+    return rng.choice(
+        [
+            {**times, "link": "all", "loss": rng.choice(["1%", "5%", "30%"])},
+            {**times, "link": "all", "delay": rng.choice(["5ms", "50ms", "400ms"])},
+            {**times, "link": "all", "jitter": rng.choice(["10ms", "100ms"])},
+            {**times, "partition": {"isolate": named}},
+            {**times, "partition": rng.choice(["halves", {"minority": named}])},
+        ]
+    )
 
 
 def _topology(rng, n_nodes):
@@ -185,25 +270,36 @@ def _fault(rng, protocol, n_nodes, unit_ms, start):
     )
 
 
-def runs_of(number):
+def runs_of(number, generate=short_scenario):
     """Yield the run of a generated scenario and, for every third, one with listed checks."""
-    scenario = short_scenario(number)
+    scenario = generate(number)
     yield scenario, sb.run(scenario, number, trace=False)
     if number % 3 == 0 and (listed := with_listed_checks(scenario)):
         yield listed, sb.run(listed, number, trace=False)
 
 
+def has_checked_nothing(run):
+    """Return whether no check of a run has reached a verdict."""
+    is_undecided = all(result.verdict == "unknown" for _, result in run.checks)
+    return run.verdict.verdict == "unknown" and is_undecided
+
+
 def main(first, last):
     warnings.simplefilter("ignore", UserWarning)  # some timings are unwise on purpose
     counts = Counter()
+    n_scenarios = Counter()
+    n_unchecked = Counter()
     for number in range(first, last + 1):
-        for scenario, run in runs_of(number):
+        for scenario, run in runs_of(number, deployed_scenario):
             verdict = run.verdict.verdict
             style = "auto" if scenario["checks"] == "auto" else "listed"
             counts[style, scenario["protocol"], verdict] += 1
+            if style == "auto":
+                n_scenarios[scenario["protocol"]] += 1
+                n_unchecked[scenario["protocol"]] += has_checked_nothing(run)
             if verdict != "ok":
                 omitted = run.scenario.completion.omitted
-                why = run.verdict.why if run.checks else omitted[0].why
+                why = omitted[0].why if omitted and not run.checks else run.verdict.why
                 print(number, style, scenario["protocol"], verdict, why, flush=True)
             if verdict == "violated":
                 print(" ", json.dumps(scenario), run.scenario.raw["checks"], flush=True)
@@ -214,6 +310,9 @@ def main(first, last):
     for style in ("auto", "listed"):
         held, violated, unknown = (totals[style, one] for one in ("ok", "violated", "unknown"))
         print(f"{style}: {held} hold, {violated} violated, {unknown} inconclusive")
+    for protocol, count in sorted(n_scenarios.items()):
+        print(f"checked nothing, {protocol}: {n_unchecked[protocol]} of {count}")
+    print(f"checked nothing: {n_unchecked.total()} of {n_scenarios.total()}")
     return 1 if totals["auto", "violated"] or totals["listed", "violated"] else 0
 
 
