@@ -16,7 +16,7 @@ import splitbrain as sb
 from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.process.registry import resolve
 from tests.sabotage.defects import CALL_DEFECTS, CENSUS, Defect, path_of
-from tests.sabotage.rows import CORE_ROWS, ROWS
+from tests.sabotage.rows import CORE_ROWS, ROWS, row_of
 
 STOPS = (
     Defect("stall", "one"),
@@ -53,7 +53,7 @@ class Result(NamedTuple):
 
 @cache
 def load(name, scenario_name, defect):
-    row = ROWS[name]
+    row = row_of(name)
     scenario = next(one for one in row.scenarios if one.name == scenario_name)
     path = path_of(row.protocol, defect)
     if not scenario.is_bundled:
@@ -82,7 +82,7 @@ def control_of(name, scenario_name, seed):
 
 def defects_of(name):
     """Return a row's cells. No class declares its clients' commands, so the control lists them."""
-    row = ROWS[name]
+    row = row_of(name)
     cls = resolve(row.protocol).cls
     spec = spec_of(cls)
     listing = [one for one in row.scenarios if name not in CORE_ROWS or not one.is_bundled]
@@ -122,7 +122,7 @@ def result_of(name, defect):
     """Try a row's scenarios in order, until one does not pass."""
     is_crude = defect.kind in CALL_DEFECTS or defect in STOPS
     held = held_in_files = 0
-    for scenario in ROWS[name].scenarios:
+    for scenario in row_of(name).scenarios:
         if is_crude and held_in_files and scenario.is_bundled and name in CORE_ROWS:
             break  # `checks: auto` must catch it, since that is all that many users run
         verdicts = Counter()
@@ -134,7 +134,7 @@ def result_of(name, defect):
             try:
                 result = run(name, scenario.name, seed, aimed)
             except AttributeError as error:  # a predicate may find a field that was never set
-                class_name = path_of(ROWS[name].protocol, aimed).partition(":")[2]
+                class_name = path_of(row_of(name).protocol, aimed).partition(":")[2]
                 assert class_name in "".join(getattr(error, "__notes__", ())), error
                 return Result("caught", f"an error that names it, {scenario.name} {seed}")
             if result.verdict == "violated":

@@ -220,3 +220,25 @@ ROWS = {
     **{name: Row(name, tuple(scenarios)) for name, scenarios in _OTHER_PROTOCOLS.items()},
     **{row.protocol: row for row in _PARTS_OF_SYSTEMS},
 }
+
+_DRIFTING_CLOCKS = {"n1": {"ppm": 200}, "n2": {"ppm": -150}, "n3": {"ppm": 50}, "n4": {"ppm": -20}}
+
+# The keys that each environment adds, and its rows. Raft and two-phase commit need a link from the
+# leader or coordinator to every other node, which a ring lacks.
+ENVIRONMENTS = {
+    "plain": ({}, tuple(CORE_ROWS)),
+    "drift": ({"clocks": _DRIFTING_CLOCKS}, tuple(CORE_ROWS)),
+    "ring": ({"topology": "ring"}, ("heartbeat", "phi-accrual", "gossip")),
+}
+
+
+def row_of(name):
+    """Return a row. ``raft@drift`` is Raft's files with ``checks: auto``, in that environment."""
+    base, _, environment = name.partition("@")
+    row = ROWS[base]
+    if not environment:
+        return row
+    added, _ = ENVIRONMENTS[environment]
+    files = [one for one in row.scenarios if one.keys.get("checks") == "auto"]
+    moved = [one._replace(keys={**one.keys, **added}) for one in files]
+    return row._replace(scenarios=tuple(moved))
