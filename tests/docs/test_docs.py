@@ -27,7 +27,7 @@ from docs.pictures import (
 )
 from splitbrain.cli import main
 from splitbrain.scenarios.loader import library
-from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS
+from splitbrain.scenarios.process.seeded_bugs import seeded_bugs_for
 from tests.docs.guides import GUIDES, ONLY_LONG
 from tests.docs.links import anchors, dead_links
 from tests.docs.manual import (
@@ -116,7 +116,8 @@ def test_readme_is_short() -> None:
 
 
 def test_readme_counts_the_seeded_bugs() -> None:
-    assert re.search(rf"\b{len(SEEDED_BUGS)}\s\[seeded bugs", PAGES["README"])
+    count = len(seeded_bugs_for("raft"))
+    assert re.search(rf"Raft's {count}\s\[seeded bugs", PAGES["README"])
 
 
 OTHER_PAGES = [page for page in PAGES if page not in GUIDES]
