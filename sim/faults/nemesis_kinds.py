@@ -105,16 +105,16 @@ class Strategy(NamedTuple):
         rank: Its position in ``FAULT_WORDS``. Faults shrink towards the first kind.
         where: What the fault affects.
         values: For each other field: a value, or a tuple or range that shrinks towards its start.
-        word: Its name in ``FAULT_WORDS``, if that is not the kind's.
-        asked: Whether it is generated only when requested by name.
+        name: Its name in ``FAULT_WORDS``, if that is not the kind's.
+        opt_in: Whether it is generated only when requested by name.
     """
 
     rank: int
     fault: type[Fault]
     where: Where = "node"
     values: Mapping[str, object] = {}
-    word: str = ""
-    asked: bool = False
+    name: str = ""
+    opt_in: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -518,20 +518,20 @@ _ALL_KINDS = (
     Kind("clock_offset", _draw_clock_offset,
         auto=[Auto(12, "clock-skew", "wall clock", weight=2, enabled_by=_SKEW, label=""),
               Auto(13, "clock-step", "wall clock", weight=2, enabled_by=(*_SKEW, "clock_steps"))],
-        strategy=Strategy(13, ClockOffset, values=_CLOCK_ERRORS, asked=True)),
+        strategy=Strategy(13, ClockOffset, values=_CLOCK_ERRORS, opt_in=True)),
     Kind("clock_drift", _draw_clock_drift, harm="the accumulated clock skew is permanent",
         auto=[Auto(14, "clock-drift", "clocks", weight=1, enabled_by=("max_drift",))],
-        strategy=Strategy(14, ClockDrift, values=_DRIFTS, asked=True)),
+        strategy=Strategy(14, ClockDrift, values=_DRIFTS, opt_in=True)),
     Kind("clock_step", _draw_clock_step, harm="the clock jump is permanent", without=_NO_DURATION,
-        strategy=Strategy(15, ClockStep, values=_CLOCK_ERRORS, asked=True)),
+        strategy=Strategy(15, ClockStep, values=_CLOCK_ERRORS, opt_in=True)),
     _partition("groups", _draw_partition_groups, nodes=2, without=_NO_TARGETS,
         auto=[Auto(7, "split", "loss", weight=2, nodes=3)]),
     _partition("one_way", _draw_one_way_groups, nodes=2, without=_NO_TARGETS,
         auto=[Auto(6, "one-way", "loss", weight=2, nodes=2)],
-        strategy=Strategy(5, Partition, "one-way", word="partition:one-way")),
+        strategy=Strategy(5, Partition, "one-way", name="partition:one-way")),
     _partition("isolate", lambda sampler: (sampler.draw_any_number_of_targets(),), nodes=2,
         auto=[Auto(5, "isolate", "loss", weight=2, nodes=2)],
-        strategy=Strategy(4, Partition, "partition", word="partition")),
+        strategy=Strategy(4, Partition, "partition", name="partition")),
     _partition("majority", lambda sampler: (sampler.draw_single_target(),), nodes=3),
     _partition("minority", lambda sampler: (sampler.draw_single_target(),), nodes=3),
     _partition("ring", lambda sampler: (), nodes=4, without=_NO_TARGETS),
@@ -559,16 +559,16 @@ _ALL_KINDS = (
     Kind("release", _draw_hold_and_release, nodes=2, lines=2, harm=_OPEN_ENDED),
     Kind("disk:slow", partial(_draw_disk_fault, "slow"),
         auto=[Auto(15, "slow-disk", "disks", enabled_by=_FSYNC)],
-        strategy=Strategy(18, Disk, values={"kind": "slow", "delay_us": 20 * MS}, asked=True)),
+        strategy=Strategy(18, Disk, values={"kind": "slow", "delay_us": 20 * MS}, opt_in=True)),
     Kind("disk:lose-unsynced", partial(_draw_disk_fault, "lose-unsynced"), harm=_DATA_LOSS,
-        strategy=Strategy(16, Disk, values={"kind": "lose-unsynced"}, asked=True)),
+        strategy=Strategy(16, Disk, values={"kind": "lose-unsynced"}, opt_in=True)),
     Kind("disk:torn", partial(_draw_disk_fault, "torn"), harm=_DATA_LOSS,
-        strategy=Strategy(17, Disk, values={"kind": "torn"}, asked=True)),
+        strategy=Strategy(17, Disk, values={"kind": "torn"}, opt_in=True)),
     Kind("disk:corrupt", _draw_disk_corruption, down=True, harm=_DATA_LOSS, without=_NO_DURATION),
     Kind("disk:full", _draw_full_disk, down=True, harm=_STAYS_DOWN),
     Kind("disk:wipe", _draw_disk_wipe, harm=_DATA_LOSS, without=_NO_DURATION),
     Kind("twin", _draw_twin, nodes=2, down=True, asked=True,
-        strategy=Strategy(19, Twin, "twin", asked=True)),
+        strategy=Strategy(19, Twin, "twin", opt_in=True)),
     Kind(PERMANENT_CRASH, _draw_permanent_crash, down=True, asked=True, base="crash",
         without=_NO_DURATION,
         auto=[Auto(3, "crash-stop", "stop")]),

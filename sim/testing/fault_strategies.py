@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 from splitbrain.protocols.values import MS, NodeId
 from splitbrain.sim.faults import faults as f
-from splitbrain.sim.faults.nemesis_kinds import KINDS, Where
+from splitbrain.sim.faults.nemesis_kinds import KINDS, Kind, Strategy, Where
 from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.faults.targets import ALL
 from splitbrain.sim.testing.arguments import accepting_strategies
@@ -99,15 +99,19 @@ _SIDES: Mapping[Where, Draw] = {
 }
 """Strategies for all fields of the faults that divide the cluster, which takes two nodes."""
 
+
+def _kinds_with_recipes() -> list[tuple[Kind, Strategy]]:
+    """Return the kinds that Hypothesis can generate, beginning with the one to shrink towards."""
+    pairs = [(kind, kind.strategy) for kind in KINDS.values() if kind.strategy]
+    return sorted(pairs, key=lambda pair: pair[1].rank)
+
+
 # Maps a name such as "link:loss" to the kind of fault, and to the recipe for generating it.
-_FAULTS = {
-    how.word or kind.name: (kind, how)
-    for how, kind in sorted((kind.strategy, kind) for kind in KINDS.values() if kind.strategy)
-}
+_FAULTS = {recipe.name or kind.name: (kind, recipe) for kind, recipe in _kinds_with_recipes()}
 FAULT_WORDS = tuple(_FAULTS)
 """The fault kinds that `fault_plans` can generate, as ``keyword`` or ``keyword:variant``."""
 
-_DEFAULT_KINDS = tuple(word for word, (_, how) in _FAULTS.items() if not how.asked)
+_DEFAULT_KINDS = tuple(name for name, (_, recipe) in _FAULTS.items() if not recipe.opt_in)
 
 
 @accepting_strategies
@@ -144,26 +148,27 @@ def fault_plans(
     """
     chosen = _expand_fault_kinds(_DEFAULT_KINDS if kinds is None else kinds)
     # These two are in units of GRAIN_US.
-    first, last = (_to_us(moment) // GRAIN_US for moment in (start, until))
+    first = _to_us(start) // GRAIN_US
+    last = _to_us(until) // GRAIN_US
     if isinstance(nodes, str) or not nodes or len(dict.fromkeys(nodes)) < len(nodes):
         raise FieldError(nodes, 'a list of nodes, such as ["n1", "n2"]', path=("nodes",))
     if last <= first:
         raise FieldError(until, f"a time at least 50ms after start ({start})", path=("until",))
     if max_faults < 0:
         raise FieldError(max_faults, "a whole number, at least 0", path=("max_faults",))
-    possible = [word for word in chosen if len(nodes) > 1 or not _divides_cluster(word)]
+    possible = [name for name in chosen if len(nodes) > 1 or not _divides_cluster(name)]
     if not possible:
         raise FieldError(nodes, "at least two nodes for partition or twin faults", path=("nodes",))
     targets = _TargetStrategies(nodes, roles)
-    faults = st.one_of([_fault_strategy(word, targets, first, last, heal) for word in possible])
+    faults = st.one_of([_fault_strategy(name, targets, first, last, heal) for name in possible])
     plans = st.lists(faults, max_size=max_faults)
     return tag_strategy_with_max_time(
         plans.map(_sorted_plan), last * GRAIN_US if heal else first * GRAIN_US
     )
 
 
-def _divides_cluster(word: str) -> bool:
-    _, recipe = _FAULTS[word]
+def _divides_cluster(name: str) -> bool:
+    _, recipe = _FAULTS[name]
     return recipe.where in _SIDES
 
 
@@ -197,15 +202,15 @@ def _expand_fault_kinds(kinds: Sequence[str]) -> list[str]:
 
     Raises FieldError for an unknown name.
     """
-    words: list[str] = []
+    names: list[str] = []
     for kind in kinds:
-        fitting = [w for w in FAULT_WORDS if w == kind or w.startswith(f"{kind}:")]
-        if not fitting:
+        covered = [name for name in FAULT_WORDS if name == kind or name.startswith(f"{kind}:")]
+        if not covered:
             raise unknown_name_error(kind, FAULT_WORDS, "a kind of fault")
-        words += [word for word in fitting if word not in words]
-    if not words:
+        names += [name for name in covered if name not in names]
+    if not names:
         raise FieldError(list(kinds), "at least one kind of fault")
-    return words
+    return names
 
 
 def _value_strategy(given: object) -> AnyStrategy:
@@ -216,9 +221,9 @@ def _value_strategy(given: object) -> AnyStrategy:
 
 
 def _fault_strategy(
-    word: str, targets: _TargetStrategies, first: int, last: int, heal: bool
+    name: str, targets: _TargetStrategies, first: int, last: int, heal: bool
 ) -> st.SearchStrategy[f.Fault]:
-    kind, recipe = _FAULTS[word]
+    kind, recipe = _FAULTS[name]
 
     def make_fault_without_end(at: int, parts: Parts) -> f.Fault:
         return recipe.fault(at_us=at * GRAIN_US, **parts)
