@@ -36,7 +36,7 @@ def is_valid_checkpoint_proof(proof: Proof, members: tuple[NodeId, ...], quorum:
 
     It must be empty, or hold a quorum of signatures on the same checkpoint.
     """
-    signers = {mark.by for mark in proof if mark.value == proof[0].value}
+    signers = {checkpoint.by for checkpoint in proof if checkpoint.value == proof[0].value}
     return not proof or len(signers.intersection(members)) >= quorum
 
 
@@ -45,12 +45,14 @@ def is_valid_prepared_certificate(votes: Votes, members: tuple[NodeId, ...], quo
 
     That is a PRE-PREPARE plus 2f matching PREPAREs from backups.
     """
-    order, prepares = votes[0], votes[1:]
-    what = order.value
-    if what.phase is not Phase.PRE_PREPARE or order.by != primary_of(what.view, members):
+    proposer = votes[0].by
+    pre_prepare = votes[0].value
+    if pre_prepare.phase is not Phase.PRE_PREPARE:
         return False
-    match = Vote(Phase.PREPARE, what.view, what.sequence, what.proposal)
-    signers = {order.by, *(vote.by for vote in prepares if vote.value == match)}
+    if proposer != primary_of(pre_prepare.view, members):
+        return False
+    prepare = Vote(Phase.PREPARE, pre_prepare.view, pre_prepare.sequence, pre_prepare.proposal)
+    signers = {proposer, *(vote.by for vote in votes[1:] if vote.value == prepare)}
     return len(signers.intersection(members)) >= quorum
 
 
@@ -92,15 +94,21 @@ def is_valid_new_view(signed: Signed[Opening], members: tuple[NodeId, ...], quor
     It must contain a quorum of valid VIEW-CHANGE messages, and the pre-prepares that follow from
     those messages.
     """
-    opening, primary = signed.value, primary_of(signed.value.view, members)
-    right = all(
-        report.value.view == opening.view and is_valid_view_change(report.value, members, quorum)
-        for report in opening.reports
+    new_view = signed.value
+    primary = primary_of(new_view.view, members)
+    view_changes = new_view.reports
+    are_valid = all(
+        change.value.view == new_view.view and is_valid_view_change(change.value, members, quorum)
+        for change in view_changes
     )
-    if not right or len({report.by for report in opening.reports}.intersection(members)) < quorum:
+    if not are_valid:
+        return False
+    senders = {change.by for change in view_changes}
+    if len(senders.intersection(members)) < quorum:
         return False
     expected = [
-        (primary, Vote(Phase.PRE_PREPARE, opening.view, sequence, proposal))
-        for sequence, proposal in new_view_proposals(opening.reports)
+        (primary, Vote(Phase.PRE_PREPARE, new_view.view, sequence, proposal))
+        for sequence, proposal in new_view_proposals(view_changes)
     ]
-    return signed.by == primary and expected == [(one.by, one.value) for one in opening.orders]
+    pre_prepares = [(pre_prepare.by, pre_prepare.value) for pre_prepare in new_view.orders]
+    return signed.by == primary and pre_prepares == expected
