@@ -98,7 +98,8 @@ class _Output(StringIO):
 
     def __init__(self, send: UpdateCallback) -> None:
         super().__init__()
-        self._send, self._left = send, MAX_OUTPUT
+        self._send = send
+        self._left = MAX_OUTPUT
 
     def write(self, text: str) -> int:
         if text and self._left >= 0:
@@ -145,8 +146,8 @@ class Lab:
     def do_check(self, scenario: str, protocol: str = "") -> dict[str, Any]:
         """Validate the scenario and protocol source, and return the scenario's name and seed."""
         with redirect_stdout(_Output(len)):  # the page checks after every edit
-            read = load_user_scenario(scenario, protocol)
-        return {"name": read.name, "seed": read.seeds[0]}
+            parsed = load_user_scenario(scenario, protocol)
+        return {"name": parsed.name, "seed": parsed.seeds[0]}
 
     def do_run(
         self, scenario: str, protocol: str = "", seed: int | None = None, version: str = ""
@@ -156,34 +157,34 @@ class Lab:
         Without a ``seed``, a scenario with ``nemesis: auto`` is searched for one that fails. The
         verdict is sent to the page first, before the metrics and the viewer are ready.
         """
-        read = load_user_scenario(scenario, protocol, version)
-        search = _Search(read.seeds[0] if seed is None else seed)
-        if read.nemesis == AUTO:
+        parsed = load_user_scenario(scenario, protocol, version)
+        search = _Search(parsed.seeds[0] if seed is None else seed)
+        if parsed.nemesis == AUTO:
             # The pilot's output shows while it runs, since it may never end, and is then removed.
-            read.for_seed(read.seeds[0])
+            parsed.for_seed(parsed.seeds[0])
             self._notify(told="clear")
             if seed is None:
-                search = self._search(read)
-        run = self._run(read, search.seed)
+                search = self._search(parsed)
+        run = self._run(parsed, search.seed)
         verdict = run.verdict
-        about: dict[str, Any] = {"verdict": verdict.verdict, "why": search.heading + verdict.why}
-        about |= {"digest": run.digest, "seed": run.seed, "name": read.name}
-        about["notes"] = [*run.notes, *search.notes]
-        about["evaluated"] = format_activity(run.checks) if run.passed else []
+        about: dict[str, Any] = {
+            "verdict": verdict.verdict,
+            "why": search.heading + verdict.why,
+            "digest": run.digest,
+            "seed": run.seed,
+            "name": parsed.name,
+            "notes": [*run.notes, *search.notes],
+            "evaluated": format_activity(run.checks) if run.passed else [],
+        }
         self._notify(told="verdict", **about)
-        bare = replace(read, checks=(), metrics=())
-        others = (run_scenario(bare, other, trace=False) for other in further_seeds(read, run.seed))
-        # A supposition has the metrics of the run that it replaced.
-        asked_for = run if run.original is None else run.original
-        asked_for.scenario = read.for_seed(run.seed)
-        with redirect_stdout(_Output(len)):  # discard the output of the other seeds
-            run.metrics = measure(asked_for, others)
+        _add_metrics(run, parsed)
         lines = "\n".join(report(run, "RUN"))
         return {**about, "report": re.sub(r"\x1b\[;[0-9]*m", "", lines), "page": page(run)}
 
     def _search(self, scenario: Scenario) -> _Search:
         """Choose the first seed that fails, or else one that passes, and describe the search."""
-        bare, events = replace(scenario, metrics=()), 0
+        bare = replace(scenario, metrics=())
+        events = 0
         passed: dict[int, bool] = {}
         caveats = CaveatCounts()
         for seed in islice(scenario.seeds, MAX_SEEDS):
@@ -197,7 +198,8 @@ class Lab:
             events += run.cluster.engine.events_processed
             if events >= MAX_SEARCH_EVENTS:
                 break
-        shown, unknown = max(passed, key=passed.__getitem__), sum(not ok for ok in passed.values())
+        shown = max(passed, key=passed.__getitem__)  # the first that passed, if any did
+        unknown = sum(not ok for ok in passed.values())
         if len(passed) == 1:
             return _Search(shown, f"in seed {shown}: ")
         count = f"{len(passed)} seeds"
@@ -232,14 +234,14 @@ class Lab:
         from splitbrain.classroom.lessons.catalogue import lesson
         from splitbrain.classroom.lessons.exercise import grade_attempt, read_attempt
 
-        one = lesson(name)
-        raw = read_attempt(one, attempt.encode())
-        grade = grade_attempt(one, raw)
+        chosen = lesson(name)
+        raw = read_attempt(chosen, attempt.encode())
+        grade = grade_attempt(chosen, raw)
         run = grade.scene.run
         about = {"verdict": grade.verdict, "why": grade.why, "seed": run.seed, "digest": run.digest}
         self._notify(told="verdict", complete=yaml_text(raw), **about)
         shown = page(run, picture=False)  # an exercise opens in its lesson's panel
-        return {**about, "page": shown, "report": yaml_text(raw), "picture": one.picture}
+        return {**about, "page": shown, "report": yaml_text(raw), "picture": chosen.picture}
 
     def do_variant(self, name: str, index: int) -> dict[str, Any]:
         """Run one of a lesson's variations and return its viewer page."""
@@ -283,12 +285,15 @@ class Lab:
         from splitbrain.classroom.live.session import Session
         from splitbrain.classroom.site.offline_classroom import TabRoom
 
-        one = lesson(name)
-        scenario = from_value(read_attempt(one, attempt.encode())) if exercise else of_lesson(one)
-        session = Session(scenario, one.exercise_seed if exercise else one.seed)
+        chosen = lesson(name)
+        if exercise:
+            scenario = from_value(read_attempt(chosen, attempt.encode()))
+            session = Session(scenario, chosen.exercise_seed)
+        else:
+            session = Session(of_lesson(chosen), chosen.seed)
         session.run_to(session.branch.scenario.duration_us)
         run = session.course.result(checked=True)
-        guiding = LiveExercise(one) if exercise else LiveLesson(one, run, minutes)
+        guiding = LiveExercise(chosen) if exercise else LiveLesson(chosen, run, minutes)
         self._room = TabRoom(session, guiding)
         return {"page": self._room.page()}
 
@@ -309,6 +314,17 @@ class Lab:
         return {"more": more, "news": self._room.latest()}
 
 
+def _add_metrics(run: RunResult, scenario: Scenario) -> None:
+    """Compute the metrics of ``scenario`` for a run that was simulated without them."""
+    bare = replace(scenario, checks=(), metrics=())
+    others = (run_scenario(bare, seed, trace=False) for seed in further_seeds(scenario, run.seed))
+    # A supposition has the metrics of the run that it replaced.
+    measured = run if run.original is None else run.original
+    measured.scenario = scenario.for_seed(run.seed)
+    with redirect_stdout(_Output(len)):  # discard the output of the other seeds
+        run.metrics = measure(measured, others)
+
+
 # -- user input ---------------------------------------------------------------------------------
 
 
@@ -322,8 +338,8 @@ def load_user_scenario(scenario: str, protocol: str = "", version: str = "") -> 
     if module and protocol.strip():
         _import(module, protocol)
     try:
-        read = from_bytes(scenario.encode())
-        return read if KEY in read.raw else scenario_of(read, release_overrides({}, version))
+        parsed = from_bytes(scenario.encode())
+        return parsed if KEY in parsed.raw else scenario_of(parsed, release_overrides({}, version))
     except ScenarioError as error:
         raise LabInputError(*_scenario_diagnostics(error)) from error
 
@@ -348,12 +364,15 @@ _IMPORT_HINT = (
 
 
 def _scenario_diagnostics(error: ScenarioError) -> Iterator[dict[str, Any]]:
-    for one in error.problems:
-        missing = ModuleNotFoundError.__name__ in one.hint
-        field, hint = one.field and f"{one.field}: ", one.hint and f"; {one.hint}"
-        hint = f"; {_IMPORT_HINT}" if missing else hint
-        message = f"{field}given {format_value_for_error(one.given)}, allowed: {one.allowed}{hint}"
-        yield _diagnostic("scenario", one.line, message, one.column)
+    for problem in error.problems:
+        prefix = f"{problem.field}: " if problem.field else ""
+        given = format_value_for_error(problem.given)
+        message = f"{prefix}given {given}, allowed: {problem.allowed}"
+        if ModuleNotFoundError.__name__ in problem.hint:
+            message += f"; {_IMPORT_HINT}"
+        elif problem.hint:
+            message += f"; {problem.hint}"
+        yield _diagnostic("scenario", problem.line, message, problem.column)
 
 
 def _exception_diagnostic(error: BaseException, module: str) -> dict[str, Any]:
