@@ -21,19 +21,27 @@ if TYPE_CHECKING:
 
     Observation = tuple[int, NodeId, object, int]
 
-# An operation is administrative if its class is defined in this package.
-ADMINISTRATIVE = "splitbrain.protocols.consensus.raft."
+_RAFT_PACKAGE = "splitbrain.protocols.consensus.raft."
+
+
+def is_administrative_class(cls: type) -> bool:
+    """Return whether operations of a class manage the cluster, as a membership change does.
+
+    Raft's clients send their commands as messages, so every class of its package is administrative
+    when it is invoked as an operation. That includes a value such as ``AddVoter``, for which a
+    user's server may have a handler. A user's own class is not, even if it extends one of Raft's.
+    """
+    return cls.__module__.startswith(_RAFT_PACKAGE)
 
 
 def is_administrative(record: OperationRecord) -> bool:
-    """Return whether an operation manages the cluster, as a membership change does."""
-    return type(record.call).__module__.startswith(ADMINISTRATIVE)
+    """Return whether an operation of a history manages the cluster."""
+    return is_administrative_class(type(record.call))
 
 
 def is_administrative_entry(scenario: Scenario, item: WorkItem) -> bool:
     """Return whether a workload entry invokes an operation that manages the cluster."""
-    cls = operation_class(scenario.kinds, item.invoke, item.node)
-    return cls.__module__.startswith(ADMINISTRATIVE)
+    return is_administrative_class(operation_class(scenario.kinds, item.invoke, item.node))
 
 
 @dataclass(slots=True)
@@ -78,7 +86,7 @@ def rejected_operations(
     for record in history:
         if not is_administrative(record):
             continue
-        name = kind_of(record.call)
+        name = _operation_label(record.call)
         count = counts.setdefault(name, RejectionCount(name))
         count.calls += 1
         if not _succeeded(record, observations):
@@ -97,7 +105,7 @@ def optional_operations(scenario: Scenario) -> list[str]:
     for item in scenario.workload:
         if is_administrative_entry(scenario, item):
             cls = operation_class(scenario.kinds, item.invoke, item.node)
-            name = kind_of(call_of(item, cls, 1))
+            name = _operation_label(call_of(item, cls, 1))
             optional[name] = optional.get(name, True) and item.optional
     return [name for name in optional if optional[name]]
 
@@ -110,7 +118,7 @@ def optional_successes(
     if not counts:
         return counts
     for record in filter(is_administrative, history):
-        name = kind_of(record.call)
+        name = _operation_label(record.call)
         if name in counts and _succeeded(record, observations):
             counts[name] += 1
     return counts
@@ -125,7 +133,7 @@ def attempted_operations(history: Iterable[OperationRecord]) -> set[str]:
     calls = [one.call for one in history if is_administrative(one) and one.invoked_us > 0]
     has_waiting_change = any(not getattr(call, "auto_leave", True) for call in calls)
     return {
-        kind_of(call)
+        _operation_label(call)
         for call in calls
         if has_waiting_change or getattr(call, "changes", None) != ()
     }
@@ -153,7 +161,7 @@ def _took_effect(record: OperationRecord, observations: Iterable[Observation]) -
     )
 
 
-def kind_of(call: object) -> str:
+def _operation_label(call: object) -> str:
     """Label an operation by type: ``TransferLeadership`` or ``ChangeMembership (AddVoter)``."""
     parts = ", ".join(dict.fromkeys(_parts(call)))
     return type(call).__name__ + (f" ({parts})" if parts else "")

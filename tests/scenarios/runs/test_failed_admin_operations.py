@@ -7,10 +7,18 @@ from typing import Any
 
 import pytest
 
+from splitbrain.protocols.api import operation
+from splitbrain.protocols.consensus.paxos import Propose
+from splitbrain.protocols.consensus.raft.admin import TakeSnapshot, TransferLeadership
+from splitbrain.protocols.consensus.raft.configuration import AddVoter
+from splitbrain.protocols.consensus.raft.membership import ChangeMembership
 from splitbrain.report.run_summary import report
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.runner import run_scenario
-from splitbrain.scenarios.runs.failed_admin_operations import rejected_operations
+from splitbrain.scenarios.runs.failed_admin_operations import (
+    is_administrative_class,
+    rejected_operations,
+)
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.search.campaign.tally import Tally, evidence_fields
 
@@ -78,3 +86,18 @@ def test_an_optional_operation_must_succeed_in_some_run_instead_of_in_each() -> 
 def test_an_optional_entry_does_not_excuse_a_required_one_of_its_kind() -> None:
     early = {"at": "1ms", "node": "n1", **REMOVE}
     assert run(early, {**early, "optional": True}).verdict.verdict == "unknown"
+
+
+@operation
+class TakeSnapshotAndCompact(TakeSnapshot):
+    pass
+
+
+@pytest.mark.parametrize("cls", [ChangeMembership, TakeSnapshot, TransferLeadership, AddVoter])
+def test_a_class_of_raft_is_administrative(cls: type) -> None:
+    assert is_administrative_class(cls)
+
+
+@pytest.mark.parametrize("cls", [Propose, TakeSnapshotAndCompact])
+def test_another_protocols_operation_or_a_users_subclass_is_not_administrative(cls: type) -> None:
+    assert not is_administrative_class(cls)

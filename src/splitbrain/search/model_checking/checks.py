@@ -26,7 +26,7 @@ from splitbrain.scenarios.checks.convergence import difference, initial_values
 from splitbrain.scenarios.checks.histories import model_of
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.process.class_loading import import_object, invariant_of
-from splitbrain.scenarios.runs.failed_admin_operations import ADMINISTRATIVE
+from splitbrain.scenarios.runs.failed_admin_operations import is_administrative_class
 from splitbrain.sim.check.linearizable import ModelError
 from splitbrain.sim.check.mutual_exclusion import (
     any_in_critical_section,
@@ -174,7 +174,7 @@ def _convergence(model: Model, scenario: Scenario, field: str) -> Iterator[Prope
 
 def _is_data_operation(call: object) -> bool:
     """Return whether a call is a data operation rather than cluster administration."""
-    return not type(call).__module__.startswith(ADMINISTRATIVE)
+    return not is_administrative_class(type(call))
 
 
 def _read(step: Step) -> Iterator[Entry]:
