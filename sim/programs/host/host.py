@@ -11,7 +11,7 @@ from itertools import count
 from types import TracebackType
 from typing import Any, NoReturn, TypeVar, cast
 
-from splitbrain._runtime.error_attribution import error_location, library_lines, mark_unhandled
+from splitbrain._runtime.error_attribution import error_location, mark_unhandled
 from splitbrain._runtime.slow_run_notice import slow_run_notice
 from splitbrain._runtime.watchdog import progress
 from splitbrain.protocols.api import Context
@@ -28,6 +28,7 @@ from splitbrain.sim.programs.host.net.network_errors import is_network_error, is
 from splitbrain.sim.programs.host.net.packets import TcpControl
 from splitbrain.sim.programs.host.net.polling import SOCKET_FDS
 from splitbrain.sim.programs.host.net.stack import Net
+from splitbrain.sim.programs.host.refusals import build_refusal, isolation_advice
 from splitbrain.sim.programs.host.running import (
     Halt,
     NotSimulatedError,
@@ -37,13 +38,7 @@ from splitbrain.sim.programs.host.running import (
 from splitbrain.sim.programs.host.running import running as _running
 from splitbrain.sim.programs.host.threads.deadlock import note_possible_deadlock
 from splitbrain.sim.programs.host.threads.scheduler import Scheduler
-from splitbrain.sim.programs.lifecycle import (
-    TRACING_ADVICE,
-    WATCH_NEEDS_PROCESS,
-    CannotRun,
-    Checkpoint,
-    describe_refusal,
-)
+from splitbrain.sim.programs.lifecycle import CannotRun, Checkpoint
 from splitbrain.sim.programs.output import Output
 
 T = TypeVar("T")
@@ -83,8 +78,12 @@ class Host:
 
     def __init__(self, machine: Machine) -> None:
         node = machine.node
-        self.machine, self.process, self.rng = machine, node.process, machine.rng
-        self.node, self.cluster, self.world = node, node.cluster, machine.world
+        self.machine = machine
+        self.process = node.process
+        self.rng = machine.rng
+        self.node = node
+        self.cluster = node.cluster
+        self.world = machine.world
         self.app_usage = machine.app_usage
         self.name: str = node.alias or node.id
         self.number: int = next(self.world.host_numbers)
@@ -119,7 +118,8 @@ class Host:
     def call_in_context(self, function: Callable[..., T], *args: Any) -> T:
         """Call a function with this host's clocks, loop and global variables."""
         loop: Any = _get_running_loop()
-        outer, hooks = running.host, sys.get_asyncgen_hooks()
+        outer = running.host
+        hooks = sys.get_asyncgen_hooks()
         self.clock.sync_to_simulated_time()
         nested = bool(self.globals.originals)  # an outer call has installed this host's globals
         task = loop and current_task(loop)  # the caller's own, as in a notebook or an async test
@@ -236,7 +236,8 @@ class Host:
     def observe_app(self, function: Callable[[Any], T]) -> T:
         """Return ``function(app)``. It can take a lock even if a suspended thread holds that."""
         threads = self.threads
-        before, threads.is_observing = threads.is_observing, True
+        before = threads.is_observing
+        threads.is_observing = True
         try:
             return function(self.app)
         finally:
@@ -384,26 +385,11 @@ class Host:
         If an installed library has made the call, the message names it and its line.
         ``is_traceable`` is false if running the program under ptrace would not help.
         """
-        tracing_advice = self._advise_tracing() if is_traceable else ""
-        text = describe_refusal(what, instead, is_traceable=False) + tracing_advice
         stack = _program_stack()
-        if lines := library_lines(stack):
-            called, (file, line, _) = lines[0].package, lines[-1]
-            text += f". The call is in the library {lines[-1].package}, at {file}:{line}"
-            text += f", which {called} uses" if called != lines[-1].package else ""
-        refusal = NotSimulatedError(text)
-        refusal.traceable_feature = what.removesuffix(",") if is_traceable else ""
-        refusal.tracing_advice = tracing_advice
+        refusal = build_refusal(self.process, what, instead, stack, is_traceable=is_traceable)
         # `self` may be a dead host, one of whose objects an installed package has kept.
-        (running.host or self).fail_run(refusal.with_traceback(stack))
-        raise NotSimulatedError(text)
-
-    def _advise_tracing(self) -> str:
-        if getattr(self.process, "command_watch", None):
-            return f". {WATCH_NEEDS_PROCESS}"
-        if self.process._has_own_streams:  # a command cannot call node.record
-            return TRACING_ADVICE
-        return f"{TRACING_ADVICE}, or with `protocol: client` if it records operations"
+        (running.host or self).fail_run(refusal)
+        raise NotSimulatedError(str(refusal))
 
     def refuse_use_by_other_host(self, what: str) -> None:
         """End the run if another host is using an object of this one.
@@ -412,15 +398,9 @@ class Host:
         """
         user = running.host
         if user is not self and user is not None and user.ctx is not None:
-            packages: list[str] = []
-            for line in library_lines(_program_stack()):
-                # Leave out a package that only calls back, as click does for Celery's command.
-                first = line.package in packages[:1]
-                packages = [line.package] if first else [*dict.fromkeys([*packages, line.package])]
             user.raise_not_simulated(
                 f"using {what} of another node, boot or seed",
-                "a package that all of them share has kept it, so set the parameter "
-                f"`isolate: [{', '.join(packages) or 'PACKAGE'}]`",
+                isolation_advice(_program_stack()),
                 is_traceable=False,  # the choice of a runtime must not depend on earlier runs
             )
 
