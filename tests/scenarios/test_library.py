@@ -16,8 +16,7 @@ from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.faults.plan import describe
 from tests.scenarios.breaking_scenarios import BREAKING
 
-# Faults drawn by the nemesis may miss; faults listed in a file must take effect.
-SET = re.compile(r"splitbrain run ([a-z-]+) --set (\S+)")
+SUGGESTED_OVERRIDE = re.compile(r"splitbrain run ([a-z-]+) --set (\S+)")
 
 
 def run(name: str, seed: int, *changes: str) -> RunResult:
@@ -42,6 +41,7 @@ def test_scenario_has_the_expected_verdict_and_every_fault_takes_effect(name: st
     scenario = load(name)
     result = run(name, scenario.seeds[0])
     assert result.verdict.verdict == ("violated" if name in BREAKING else "ok"), result.verdict
+    # Faults drawn by the nemesis may miss; faults listed in a file must take effect.
     listed = result.usage[: len(scenario.faults)]
     assert [describe(usage.fault) for usage in listed if not usage.touched] == []
     assert set(result.metrics) == set(scenario.metrics)
@@ -106,7 +106,11 @@ def wrong_pairs(result: RunResult, detector: str) -> dict[str, int]:
 
 @pytest.mark.slow
 def test_overrides_suggested_in_descriptions_are_valid() -> None:
-    suggested = [match.groups() for name in library() for match in SET.finditer(load(name).text)]
+    suggested = [
+        match.groups()
+        for name in library()
+        for match in SUGGESTED_OVERRIDE.finditer(load(name).text)
+    ]
     assert len(suggested) >= 3
     for name, change in suggested:
         load_scenario(name, [change])

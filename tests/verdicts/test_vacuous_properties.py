@@ -20,6 +20,7 @@ needs_fork = pytest.mark.skipif(not hasattr(os, "fork"), reason="trials need for
 
 
 def node_among_pairs(state):
+    # Cannot fail: `suspected` holds pairs of a detector and a node, and never a bare node.
     return all(node not in p.suspected for p in state.processes for node in state.nodes)
 
 
@@ -29,9 +30,14 @@ def dead_are_suspected(state):
 
 
 def run_with(predicate, seed=1):
-    faults, checks = [{"at": "1s", "crash": "n1"}], [{"always": {"that": predicate}}]
-    raw = {"protocol": "heartbeat", "nodes": 3, "faults": faults, "checks": checks}
-    return sb.run(raw | {"duration": "8s"}, seed)
+    scenario = {
+        "protocol": "heartbeat",
+        "nodes": 3,
+        "faults": [{"at": "1s", "crash": "n1"}],
+        "checks": [{"always": {"that": predicate}}],
+        "duration": "8s",
+    }
+    return sb.run(scenario, seed)
 
 
 def summary_of(predicate):
@@ -39,22 +45,31 @@ def summary_of(predicate):
     return Tally(rows).to_json()
 
 
+def text_under_verdict(report):
+    """Return the lines of a report after the one with HOLDS, unwrapped."""
+    _, _, from_verdict = "\n".join(report).partition("HOLDS")
+    _, _, below = from_verdict.partition("\n")
+    return " ".join(below.split())
+
+
 @pytest.mark.moderate
 def test_a_run_holds_and_names_the_comparison_under_its_verdict():
     run = run_with(node_among_pairs)
-    assert run.passed and run.to_json()["notes"] == run.notes
+    assert run.passed
+    assert run.to_json()["notes"] == run.notes
     for report in (brief_report(run), run_summary.report(run, "runs")):
-        _, _, below = "\n".join(report).partition("HOLDS")
-        words = " ".join(below.partition("\n")[2].split())
-        assert words.startswith("note: ") and "`node not in p.suspected`" in words
-        assert f"py:{node_among_pairs.__code__.co_firstlineno + 1}: " in words
+        words = text_under_verdict(report)
+        assert words.startswith("note: ")
+        assert "`node not in p.suspected`" in words
+        assert f"py:{node_among_pairs.__code__.co_firstlineno + 2}: " in words
         assert "str with tuple" in words
 
 
 @pytest.mark.moderate
 def test_several_runs_are_inconclusive():
     summary = summary_of(node_among_pairs)
-    assert summary["verdict"] == "unknown" and "cannot fail" in summary["why"]
+    assert summary["verdict"] == "unknown"
+    assert "cannot fail" in summary["why"]
 
 
 @pytest.fixture
@@ -73,7 +88,8 @@ def campaign_with(predicate, seeds, **options):
 def test_a_campaign_passes_with_a_note_that_is_stored(only_thread, tmp_path):
     result = campaign_with(dead_are_suspected, 10, out=tmp_path / "c")
     (note,) = result.summary["notes"]
-    assert result.passed and "in dead_are_suspected: this invariant never failed" in note
+    assert result.passed
+    assert "in dead_are_suspected: this invariant never failed" in note
     assert json.loads((tmp_path / "c/summary.json").read_text())["notes"] == [note]
 
 

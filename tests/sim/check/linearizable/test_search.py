@@ -13,6 +13,7 @@ from splitbrain.sim.check.linearizable import (
     MODELS,
     Budget,
     Call,
+    Failure,
     Model,
     ModelError,
     analyse_history,
@@ -59,33 +60,67 @@ def test_pausing_and_resuming_does_not_change_the_search(name: str, data: st.Dat
     assert one.current_linearization() == many.current_linearization()
 
 
+def histories_with_a_client_per_operation(name: str) -> st.SearchStrategy[list[Operation]]:
+    return drawn(name).map(lambda operations: [on_its_own(o) for o in operations])
+
+
+def failure_of(operations: list[Operation], model: Model) -> Failure | None:
+    with patch("splitbrain.sim.check.linearizable.explain._MAX_CANDIDATE_RESULTS", 1000):
+        return analyse_history(operations, model).failure
+
+
 @pytest.mark.slow
 @each_model
 @settings(max_examples=100, deadline=None)
 @given(data=st.data())
 def test_a_failure_is_where_the_longest_prefix_ends(name: str, data: st.DataObject) -> None:
     model = MODELS[name]
-    operations = [on_its_own(o) for o in data.draw(drawn(name))]
-    with patch("splitbrain.sim.check.linearizable.explain._MAX_CANDIDATE_RESULTS", 1000):
-        failure = analyse_history(operations, model).failure
-    if failure is None:
+    operations = data.draw(histories_with_a_client_per_operation(name))
+    if (failure := failure_of(operations, model)) is None:
         return
-    at = operations.index(failure.operation)
-    cut = as_of(operations, at, returned=False)
-    assert brute_force(cut, model)
-    assert not brute_force(as_of(operations, at, returned=True), model)
+    culprit = operations.index(failure.operation)
     assert failure.certain
+    assert brute_force(as_of(operations, culprit, returned=False), model)
+    assert not brute_force(as_of(operations, culprit, returned=True), model)
+
+
+@pytest.mark.slow
+@each_model
+@settings(max_examples=100, deadline=None)
+@given(data=st.data())
+def test_a_failure_has_a_linearization_of_the_history_before_it(
+    name: str, data: st.DataObject
+) -> None:
+    model = MODELS[name]
+    operations = data.draw(histories_with_a_client_per_operation(name))
+    if (failure := failure_of(operations, model)) is None:
+        return
+    before = as_of(operations, operations.index(failure.operation), returned=False)
     assert failure.prefix is not None
-    stripped = [next(c for c in cut if c.id == o.id) for o in failure.prefix]
-    assert explains(stripped, cut, model)
+    # The prefix has the results of operations that were still pending, and `before` does not.
+    order = [next(o for o in before if o.id == placed.id) for placed in failure.prefix]
+    assert explains(order, before, model)
+
+
+@pytest.mark.slow
+@each_model
+@settings(max_examples=100, deadline=None)
+@given(data=st.data())
+def test_a_failure_offers_only_other_results_that_would_be_linearizable(
+    name: str, data: st.DataObject
+) -> None:
+    model = MODELS[name]
+    operations = data.draw(histories_with_a_client_per_operation(name))
+    if (failure := failure_of(operations, model)) is None:
+        return
     assert failure.complete or model.answer is None
-    given = failure.operation.result
-    assert (type(given), given) not in [(type(a), a) for a in failure.possible]
-    for answer in failure.possible:
-        changed = as_of(operations, at, returned=True)
-        place = next(n for n, o in enumerate(changed) if o.id == failure.operation.id)
-        changed[place] = with_result(changed[place], answer)
-        assert brute_force(changed, model)
+    actual = failure.operation.result
+    # The types are compared too, because True == 1.
+    assert (type(actual), actual) not in [(type(result), result) for result in failure.possible]
+    history = as_of(operations, operations.index(failure.operation), returned=True)
+    for result in failure.possible:
+        corrected = [with_result(o, result) if o.id == failure.operation.id else o for o in history]
+        assert brute_force(corrected, model)
 
 
 def on_its_own(o: Operation) -> Operation:
