@@ -53,6 +53,7 @@ def workdir(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
     user_modules = (
         "byzantine",
         "changed",
+        "dormant",
         "election",
         "highest",
         "presumptuous",

@@ -366,25 +366,35 @@ def fix_trial(
             original = _current_scenario(known)
         else:
             raise ArgumentError(f"expected a campaign's result or folder, got {campaign!r}")
-        settings = {**release_overrides(known.raw, known.version), **overrides}
+        edits = _edits_since(known, original, overrides)
+        settings = {**release_overrides(known.raw, known.version), **edits.restored, **overrides}
         if known.time_scale_us and original.time_scale_us is None:
             # A new estimate would give the seeds other faults, which may miss the bug.
             settings.setdefault("time_scale", format_duration(known.time_scale_us))
         plan = plan_for(load_with(original, settings), known.command, settings, metrics=False)
         changed = bool(overrides) or redefined or plan.identity["code"] != known.code
         changed = changed or bool(known.inputs and known.inputs.changed())
-        edits = scenario_edits(known.raw, original)
-        overridden = [path for path in overrides if path.partition(".")[0] not in _FIX_SETTINGS]
-        digests = predicate_digests(original).items()
-        rewritten = [path for path, new in digests if known.predicates.get(path, new) != new]
-        edits = replace(edits, test=tuple(dict.fromkeys((*edits.test, *overridden, *rewritten))))
         changed = changed or bool(edits.configuration)
         yield FixTrial(known, plan, confidence, changed, bool(edits.test), edits)
+
+
+def _edits_since(
+    known: KnownFailure, scenario: Scenario, overrides: Mapping[str, Any]
+) -> ScenarioEdits:
+    """Collect the edits of the scenario and of its checks' functions, and the overrides."""
+    edits = scenario_edits(known.raw, scenario, written=known.written, version=known.version)
+    overridden = [path for path in overrides if path.partition(".")[0] not in _FIX_SETTINGS]
+    digests = predicate_digests(scenario).items()
+    rewritten = [path for path, new in digests if known.predicates.get(path, new) != new]
+    test = tuple(dict.fromkeys((*edits.test, *overridden, *rewritten)))
+    # An edited test shows no fix anyway, and its faults may not fit the stored duration.
+    return replace(edits, test=test, restored={} if test else edits.restored)
 
 
 def _current_scenario(known: KnownFailure) -> Scenario:
     """Load a stored campaign's scenario from its file, which the user may have edited since."""
     name, *words = known.command
     if release_overrides(known.raw, known.version) and find(name).parent in FOLDERS.values():
-        return load_with(known.raw, {})  # a bundled scenario may differ from that release's
+        # A bundled scenario may differ from that release's.
+        return load_with(known.written or known.raw, {})
     return load_with(name, dict(parse_assignment(word) for word in words if word != "--set"))

@@ -156,6 +156,11 @@ def _note_changes(trial: FixTrial) -> None:
     configuration, test = ", ".join(trial.edits.configuration), ", ".join(trial.edits.test)
     if configuration:
         note(f"a server's configuration changed since the campaign: {configuration}")
+    if trial.edits.restored:
+        restored = ", ".join(trial.edits.restored)
+        note(
+            f"the scenario is now completed differently, so the seeds get the campaign's {restored}"
+        )
     if test:
         note(f"the scenario was edited since the campaign, so a pass will not show a fix: {test}")
     elif not trial.changed:

@@ -69,6 +69,7 @@ class KnownFailure:
         predicates: The digests of the checks' functions, by ``module:name``.
         version: The version of splitbrain that ran the campaign.
         rule: The rule that failed; empty if the campaign did not store it.
+        written: The data of a short scenario before it was completed, if the campaign stored it.
     """
 
     kind: str
@@ -89,6 +90,7 @@ class KnownFailure:
     predicates: Mapping[str, str] = field(default_factory=dict, kw_only=True)
     version: str = field(default="", kw_only=True)
     rule: str = field(default="", kw_only=True)
+    written: Mapping[str, Any] | None = field(default=None, kw_only=True)
 
     def could_show_in(self, row: Row) -> bool:
         """Return whether a seed would have had this failure if it had triggered the bug.
@@ -176,6 +178,7 @@ def known_failure(folder: Path, kind: str | None = None) -> KnownFailure:
         predicates=summary.get("predicates", {}),
         version=str(identity.get("version")),
         rule=firsts[kind].get("rule", ""),
+        written=summary.get("written"),
     )
 
 

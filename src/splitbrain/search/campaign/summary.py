@@ -72,6 +72,7 @@ def summarise(
         **({"auto_nemesis": auto} if auto else {}),
         **_same_faults(campaign.scenario, totals),
         **({"predicates": code} if (code := predicate_digests(campaign.scenario)) else {}),
+        **({"written": dict(campaign.scenario.written)} if campaign.scenario.completion else {}),
         "seeds": {"done": len(done), "which": ranges(done), **deferred},
         **tally.to_json(),
         **({CONTROL_KEY: control} if control else {}),

@@ -1,0 +1,4 @@
+protocol: dormant:Raft
+nodes: 3
+nemesis: auto
+checks: auto

@@ -1,0 +1,131 @@
+"""``fixed`` compares what the user wrote with a campaign of ``checks: auto``, of any release."""
+
+from __future__ import annotations
+
+import shutil
+import sys
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from splitbrain._api.fix_verification import fix_trial
+from splitbrain.scenarios.completion import short_scenarios
+from splitbrain.scenarios.process.class_loading import clear_class_cache
+from splitbrain.scenarios.runs.code_digest import code_digest
+from tests.compat.support import HERE, RELEASE_0_9, RELEASE_1_0, cli, cli_json, read_json
+
+pytestmark = [pytest.mark.slow, pytest.mark.every_release]
+
+CURRENT = "current"
+old_releases = pytest.mark.parametrize("release", [RELEASE_0_9, RELEASE_1_0])
+all_releases = pytest.mark.parametrize("release", [RELEASE_0_9, RELEASE_1_0, CURRENT])
+
+
+@pytest.fixture(autouse=True)
+def _before_fix(release, workdir):
+    """Change to a folder with the scenarios, the broken classes and the release's campaigns."""
+    shutil.copytree(HERE / "before_fix", workdir, dirs_exist_ok=True)
+    code_digest.cache_clear()  # it may know the classes as an earlier test fixed them
+    if release == CURRENT:
+        cli("campaign gossip.yaml --seeds 1..3 --workers 1 --out runs/gossip", codes=(1,))
+    else:
+        shutil.copytree(HERE / release / "before_fix", workdir / "runs")
+
+
+def edit(name, old, new):
+    text = Path(name).read_text()
+    assert old in text
+    Path(name).write_text(text.replace(old, new))
+
+
+def fix_the_classes():
+    edit("dormant.py", "IS_FIXED = False", "IS_FIXED = True")
+    sys.modules.pop("dormant", None)
+    clear_class_cache()
+    code_digest.cache_clear()
+
+
+def trial_of(name):
+    with fix_trial(f"runs/{name}", None, 0.95, {}, trust=True) as trial:
+        return trial
+
+
+def double_the_bounds(monkeypatch):
+    """Stand in for a later correction of ``auto``, which the key ``release`` does not undo."""
+    derive = short_scenarios.guarantees_of
+
+    def doubled(*arguments, **keywords):
+        return [replace(one, bound_us=2 * one.bound_us) for one in derive(*arguments, **keywords)]
+
+    monkeypatch.setattr(short_scenarios, "guarantees_of", doubled)
+
+
+@all_releases
+def test_fix_is_confirmed_although_auto_derives_other_bounds(monkeypatch):
+    double_the_bounds(monkeypatch)
+    assert cli_json("fixed runs/gossip --workers 1")["verdict"] == "fails"
+    fix_the_classes()
+    result = cli_json("fixed runs/gossip --workers 1")
+    assert (result["verdict"], result["caveat"]) == ("passes", None)
+
+
+@old_releases
+@pytest.mark.parametrize("has_auto_changed", [False, True])
+@pytest.mark.parametrize("name", ["gossip", "raft"])
+def test_untouched_file_runs_the_stored_test(name, has_auto_changed, monkeypatch):
+    if has_auto_changed:
+        double_the_bounds(monkeypatch)
+    trial = trial_of(name)
+    assert not trial.scenario_changed
+    stored = read_json(f"runs/{name}/campaign.json")["raw"]
+    assert {key: trial.plan.scenario.raw[key] for key in stored} == stored
+
+
+@all_releases
+@pytest.mark.parametrize(
+    ("old", "new", "path"),
+    [
+        ("crash: n2", "crash: n3", "faults"),
+        ("faults: [{at: 1s, for: 1s, crash: n2}]", "", "faults"),
+        ("period: 500ms", "period: 100ms", "parameters.period"),
+        ("period: 500ms", "period: 500ms, mode: push", "parameters.mode"),
+        ("parameters: {period: 500ms}", "", "parameters.period"),
+        ("checks: auto", "checks: [auto, {delivered-to-all: {bound: 5s}}]", "checks"),
+        ("checks: auto", "checks: [{delivered-to-all: {bound: 1s}}]", "checks"),
+        ("checks: auto", "checks: []", "checks"),
+        ("checks: auto", "checks: auto\nduration: 8s", "duration"),
+    ],
+)
+def test_edit_of_the_file_is_named(old, new, path):
+    edit("gossip.yaml", old, new)
+    trial = trial_of("gossip")
+    assert trial.scenario_changed
+    assert path in trial.edits.test
+
+
+@all_releases
+def test_edit_does_not_name_what_is_derived_from_it():
+    edit("gossip.yaml", "for: 1s", "for: 20s")
+    assert trial_of("gossip").edits.test == ("faults",)
+
+
+@old_releases
+def test_dropping_a_check_of_auto_is_an_edit():
+    edit("raft.yaml", "checks: auto", "checks: [replicated-log, eventual-leader]")
+    assert "checks" in trial_of("raft").edits.test
+
+
+@old_releases
+def test_deleted_check_is_an_edit_if_auto_cannot_have_chosen_it():
+    edit("runs/gossip/campaign.json", '"checks": [', '"checks": ["converged",')
+    assert trial_of("gossip").edits.test == ("checks",)
+
+
+@old_releases
+def test_deleted_duration_cannot_shorten_the_test():
+    """The campaign cannot show whether its file had a duration of its own."""
+    edit("runs/gossip/campaign.json", '"duration": "9s"', '"duration": "12s"')
+    trial = trial_of("gossip")
+    assert trial.plan.scenario.duration_us == 12_000_000
+    assert "duration=12s" in trial.plan.command
