@@ -295,7 +295,7 @@ class Release(NamedTuple):
         A subclass of Raft owes service with unusual settings too, such as learners.
         Two-phase commit gets two writes on a shard, is read back, and must stop resending.
         Most generated runs of a replicated log end early, and a supposition's other faults end
-        with its wait.
+        with its wait. The bounds of ``auto`` allow for drift, and gossip's for an offset.
         """
         return self >= (1, 1)
 

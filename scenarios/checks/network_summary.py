@@ -10,7 +10,7 @@ Distributions are sampled with a generator that no run uses.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from functools import cached_property, lru_cache
 from itertools import permutations
@@ -30,6 +30,8 @@ if TYPE_CHECKING:
 
 MAX_NODES_WITH_OWN_LINKS = 200  # each pair is examined
 TYPICAL, SLOW = 0.5, 0.95  # quantiles of a delay
+MAX_DRIFT_PPM = 100_000
+"""The largest `total_drift_ppm` that `recovers` and the derived time bounds allow for."""
 _SAMPLES = 200
 
 
@@ -129,6 +131,13 @@ class NetworkSummary:
                 delay_us += fault.longest_delay_us
                 delivered *= (1 - fault.loss) * (1 - fault.corrupt)
         return delay_us, delivered
+
+
+def total_drift_ppm(scenario: Scenario, faults: Iterable[f.Fault]) -> int:
+    """Return a limit on how much the rates of two clocks differ, or of one and real time."""
+    drifts_ppm = [ppm for _, ppm in scenario.clocks.values()]
+    drifts_ppm += [fault.ppm for fault in faults if isinstance(fault, f.ClockDrift)]
+    return sum(map(abs, drifts_ppm))
 
 
 def _slowest_us(link: LinkSpec) -> int:

@@ -41,6 +41,8 @@ if TYPE_CHECKING:
     from splitbrain.sim.faults.records import FaultRecord
     from splitbrain.sim.topology.topology import Topology
 
+BOUNDED_DELAYS = 4
+"""How many delays must fit between a heartbeat interval and the shortest election timeout."""
 _NEGLIGIBLE_LOSS = 0.02
 _MIN_ELECTIONS = 20  # that must fit into the time bound
 
@@ -70,7 +72,7 @@ def why_not_bounded(options: RaftOptions, network: Network, n_nodes: int) -> Mis
     """Return why elections may fail too often for a time bound, or None if they do not."""
     shortest_us, _ = options.election_timeout_us
     # Ongaro's dissertation, §3.9: a broadcast must take far less than an election timeout.
-    needed_us = options.heartbeat_us + 4 * network.slowest_us
+    needed_us = options.heartbeat_us + BOUNDED_DELAYS * network.slowest_us
     max_share = min(0.5, 3 / n_nodes)
     if needed_us > shortest_us:
         circumstance = "for so short an election timeout at this latency"

@@ -15,7 +15,11 @@ from typing import TYPE_CHECKING
 
 from splitbrain.protocols.values import MINUTE, NodeId
 from splitbrain.scenarios.checks import raft_timing
-from splitbrain.scenarios.checks.network_summary import NetworkSummary
+from splitbrain.scenarios.checks.network_summary import (
+    MAX_DRIFT_PPM,
+    NetworkSummary,
+    total_drift_ppm,
+)
 from splitbrain.scenarios.process.profiles import profile_of_kinds
 from splitbrain.scenarios.traffic.schedule import ClientLoops
 from splitbrain.sim.faults import faults as f
@@ -28,7 +32,6 @@ if TYPE_CHECKING:
 
 _MAX_LOSS = 0.2
 _MIN_ELECTION_CHANCE = 0.05  # that no message of a bare majority's pre-vote and vote is lost
-_MAX_DRIFT_PPM = 100_000
 _PINNED = "a pinned client cannot look for another server"
 _DEPOSED_LEADER = (
     "with `max_uncommitted` and without `check_quorum`, a deposed leader may tell its clients to "
@@ -200,9 +203,7 @@ def exceeded_limits(run: RunResult, bound_us: int) -> Iterator[str]:
         yield "a full `inbox` may drop any message"
     if any(fault.affects in ("speed", "disk") for fault in lasting):
         yield "a node or its disk stays slow"
-    drifts_ppm = [ppm for _, ppm in scenario.clocks.values()]
-    drifts_ppm += [fault.ppm for fault in lasting if isinstance(fault, f.ClockDrift)]
-    if sum(map(abs, drifts_ppm)) > _MAX_DRIFT_PPM:
+    if total_drift_ppm(scenario, lasting) > MAX_DRIFT_PPM:
         yield "the clocks' rates differ by more than a tenth"
 
     pace = network.pace

@@ -11,12 +11,14 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, fields
 
 from splitbrain.protocols.spec import spec_of
-from splitbrain.protocols.values import NodeId
+from splitbrain.protocols.values import SECOND, NodeId
 from splitbrain.scenarios.auto.fault_model import fault_model
 from splitbrain.scenarios.checks.network_summary import (
+    MAX_DRIFT_PPM,
     MAX_NODES_WITH_OWN_LINKS,
     Network,
     NetworkSummary,
+    total_drift_ppm,
     upper_limit_us,
 )
 from splitbrain.scenarios.model import AUTO, Scenario
@@ -64,11 +66,14 @@ class Conditions:
         faults_end_us: When the last fault that ends is over.
         has_open_end: Whether a fault waits for an event, so that it may end later than that.
         nemesis_us: The period in which ``nemesis: auto`` adds faults, or 0.
+        drift_ppm: By how much the clocks' rates may differ, if the bounds allow for that, or 0.
         byzantine: Why a node may behave worse than by crashing, which voids even safety.
         unsteady_clocks: Why the nodes' clocks may be wrong.
         unmodelled: Why no time bound is known, and what would give one.
-        unmodelled_for_detector: The same for a detector, which needs links only to the nodes that
-            it monitors, and whose bounds allow for a constant offset between clocks.
+        unmodelled_for_gossip: The same for gossip, whose bound allows for a constant offset
+            between clocks.
+        unmodelled_for_detector: The same for a detector, which allows for such an offset too, and
+            needs links only to the nodes that it monitors.
         endless: Why the faults may never be over.
         untimed: Why messages may arrive after a gap or a delay of unknown length.
     """
@@ -79,9 +84,11 @@ class Conditions:
     faults_end_us: int
     has_open_end: bool
     nemesis_us: int
+    drift_ppm: int
     byzantine: str
     unsteady_clocks: str
     unmodelled: str
+    unmodelled_for_gossip: str
     unmodelled_for_detector: str
     endless: str
     untimed: str
@@ -96,6 +103,10 @@ class Conditions:
         """Why a guarantee that needs reliable links does not apply, or ""."""
         return "messages are lost until the end of the run" if self.network.loss else ""
 
+    def with_drift(self, time_us: int) -> int:
+        """Return how long a time on one clock can last on another, or in real time."""
+        return -(-time_us * SECOND // (SECOND - self.drift_ppm))
+
 
 def conditions_of(scenario: Scenario) -> Conditions:
     """Summarize the links and the faults of a scenario."""
@@ -104,10 +115,14 @@ def conditions_of(scenario: Scenario) -> Conditions:
     down, unnamed_down = _permanent_crashes(scenario)
     byzantine = next(_byzantine_faults(scenario, links), "")
     unsteady_clocks = next(_unsteady_clocks(scenario), "")
-    unmodelled = byzantine or next(_unmodelled_settings(scenario, links), "")
+
+    def why_unmodelled(*, allows_offsets: bool = False, is_local: bool = False) -> str:
+        settings = _unmodelled_settings(scenario, links, is_local=is_local)
+        clocks = _unmodelled_clocks(scenario, allows_offsets=allows_offsets)
+        return byzantine or next(settings, "") or next(clocks, "")
+
     # Under `nemesis: auto`, the checks that a detector gains would change a seed's faults.
     is_local = scenario.release.fits_activity_to_faults
-    for_detector = byzantine or next(_unmodelled_settings(scenario, links, is_local=is_local), "")
     return Conditions(
         network=summary.worst_case,
         down=down,
@@ -115,10 +130,12 @@ def conditions_of(scenario: Scenario) -> Conditions:
         faults_end_us=_faults_end_us(scenario),
         has_open_end=any(map(_has_open_end, scenario.faults)),
         nemesis_us=scenario.duration_us if scenario.nemesis == AUTO else 0,
+        drift_ppm=_tolerated_drift_ppm(scenario),
         byzantine=byzantine,
         unsteady_clocks=unsteady_clocks,
-        unmodelled=unmodelled,
-        unmodelled_for_detector=for_detector,
+        unmodelled=why_unmodelled(),
+        unmodelled_for_gossip=why_unmodelled(allows_offsets=scenario.release.widens_search),
+        unmodelled_for_detector=why_unmodelled(allows_offsets=is_local, is_local=is_local),
         endless=next(_endless_faults(scenario), ""),
         untimed=next(_untimed_faults(scenario), ""),
     )
@@ -322,20 +339,28 @@ def _byzantine_faults(scenario: Scenario, links: Iterable[LinkSpec | None]) -> I
                     yield f"the nemesis draws {kind.name}, which the protocol does not tolerate"
 
 
-def _unsteady_clocks(scenario: Scenario, *, allows_offsets: bool = False) -> Iterator[str]:
-    is_set = any(ppm or not allows_offsets for _, ppm in scenario.clocks.values())
-    if is_set or any(fault.affects == "clock" for fault in scenario.faults):
+def _unsteady_clocks(scenario: Scenario) -> Iterator[str]:
+    if scenario.clocks or any(fault.affects == "clock" for fault in scenario.faults):
         yield "the nodes' clocks disagree"
-    nemesis, may_skew = scenario.nemesis, False
+    if _nemesis_changes_clocks(scenario):
+        yield "the nemesis changes the nodes' clocks"
+
+
+def _nemesis_changes_clocks(scenario: Scenario) -> bool:
+    nemesis = scenario.nemesis
     if isinstance(nemesis, NemesisSpec):
         names = (name for name, _ in nemesis.kind_names_and_options)
         keywords = (kind.keyword for name in names for kind in find_kinds_by_name(name))
-        may_skew = any(f.FAULTS[keyword].affects == "clock" for keyword in keywords)
-    elif nemesis == AUTO:
+        return any(f.FAULTS[keyword].affects == "clock" for keyword in keywords)
+    if nemesis == AUTO:
         assumptions = fault_model(scenario).assumptions
-        may_skew = bool(assumptions.max_clock_skew or assumptions.max_drift)
-    if may_skew:
-        yield "the nemesis changes the nodes' clocks"
+        return bool(assumptions.max_clock_skew or assumptions.max_drift)
+    return False
+
+
+def _tolerated_drift_ppm(scenario: Scenario) -> int:
+    drift_ppm = total_drift_ppm(scenario, scenario.faults)
+    return drift_ppm if scenario.release.widens_search and drift_ppm <= MAX_DRIFT_PPM else 0
 
 
 def no_bound(circumstance: str, remedy: str) -> str:
@@ -346,7 +371,7 @@ def no_bound(circumstance: str, remedy: str) -> str:
 def _unmodelled_settings(
     scenario: Scenario, links: Iterable[LinkSpec | None], *, is_local: bool = False
 ) -> Iterator[str]:
-    """Yield why no bound is known. ``is_local`` selects `Conditions.unmodelled_for_detector`."""
+    """Yield why no bound is known. With ``is_local``, nodes need links only to their neighbours."""
     for key, value in scenario.raw.items():
         if value and key not in MODELLED_KEYS:
             yield no_bound(f"with `{key}`", "without that key")
@@ -365,14 +390,25 @@ def _unmodelled_settings(
         is_reconfiguration = isinstance(fault, f.Restart) and fault.parameters is not None
         if is_reconfiguration or fault.acts_at_restart:
             yield no_bound(f"after {name_fault(fault)}", "without that fault")
+
+
+def _unmodelled_clocks(scenario: Scenario, *, allows_offsets: bool) -> Iterator[str]:
     # A drift changes how long a timer takes, even for a process that never reads its clock.
-    has_drift = any(isinstance(fault, f.ClockDrift) for fault in scenario.faults) or any(
-        ppm for _, ppm in scenario.clocks.values()
-    )
-    if has_drift or spec_of(scenario.kinds.classes[0]).clock:
-        remedy = "with only a constant `offset` in `clocks`" if is_local else "with correct clocks"
-        for why in _unsteady_clocks(scenario, allows_offsets=is_local):
-            yield no_bound(f"if {why}", remedy)
+    if total_drift_ppm(scenario, scenario.faults) > _tolerated_drift_ppm(scenario):
+        limit_ppm = MAX_DRIFT_PPM if scenario.release.widens_search else 0
+        yield no_bound("if the clocks drift so much", f"if all `ppm` add up to at most {limit_ppm}")
+    if not spec_of(scenario.kinds.classes[0]).clock:
+        return
+    for fault in scenario.faults:
+        if fault.affects == "clock" and not isinstance(fault, f.ClockDrift):
+            yield no_bound(f"after {name_fault(fault)}", "without that fault")
+    has_offsets = any(offset_us for offset_us, _ in scenario.clocks.values())
+    is_refused = has_offsets if scenario.release.widens_search else bool(scenario.clocks)
+    if is_refused and not allows_offsets:
+        yield no_bound("with an `offset` in `clocks`", "without that key")
+    if _nemesis_changes_clocks(scenario):
+        remedy = "with `assumptions: {max_clock_skew: 0s, max_drift: 0}`"
+        yield no_bound("if the nemesis changes the nodes' clocks", remedy)
 
 
 def _unmodelled_link_settings(link: LinkSpec | None, scenario: Scenario) -> Iterator[str]:

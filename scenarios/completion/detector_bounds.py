@@ -18,6 +18,7 @@ from math import ceil, log
 from typing import NamedTuple
 
 from splitbrain.protocols.detectors.estimator import Estimator
+from splitbrain.protocols.values import SECOND
 from splitbrain.scenarios.checks.network_summary import Network
 from splitbrain.scenarios.completion.conditions import (
     RISK,
@@ -31,6 +32,7 @@ from splitbrain.sim.faults import faults as f
 _MAX_CALM = 30  # a longer history only dilutes a gap
 _MAX_GAPS = 30  # as many as calm heartbeats, which gives the largest variance
 _FOLLOWING = 120  # the regular heartbeats that follow a disturbance
+_LONG_CALM = 1100  # more heartbeats than the window of any bundled estimator holds by default
 _MAX_TIMEOUT = 10_000  # in intervals; a run that waited for a longer one would seem to hang
 _GUESSED_TIMEOUT = 10  # in intervals; without a bound, the default duration still needs a figure
 
@@ -46,6 +48,7 @@ class Arrivals:
         is_queued: Whether a fault can hold heartbeats back, and then deliver them at once.
         stale_us: How long after its crash a peer's last heartbeat can be held back.
         skew_us: The largest constant difference between two clocks, or between one and real time.
+        drift_ppm: The largest difference between the rates of two clocks.
     """
 
     interval_us: int
@@ -56,6 +59,7 @@ class Arrivals:
     is_queued: bool
     stale_us: int
     skew_us: int = 0
+    drift_ppm: int = 0
 
 
 class Timeouts(NamedTuple):
@@ -118,6 +122,7 @@ def arrivals_of(
         is_queued=is_queued,
         stale_us=stale_us,
         skew_us=max(offsets_us) - min(offsets_us) if has_skew else 0,
+        drift_ppm=conditions.with_drift(SECOND) - SECOND,
     )
 
 
@@ -126,37 +131,78 @@ def timeouts_of(fresh: Estimator, arrivals: Arrivals) -> Timeouts:
     """Feed an estimator each of the worst sequences of heartbeats."""
     guess_us = _GUESSED_TIMEOUT * arrivals.interval_us
     try:
-        timeouts = _measure_timeouts(fresh, arrivals)
+        creep_us = _creep_us(fresh, arrivals)
+        timeouts = _measure_timeouts(fresh, arrivals, creep_us or 0)
     except Exception as error:  # in a user's estimator; a run that meets it shows the user's line
         return Timeouts(guess_us, None, f"the estimator raised {error!r} on trial heartbeats")
+    if creep_us is None:
+        circumstance = "for a detector that needs synchronized clocks, if they drift"
+        longest_us = min(timeouts.longest_us, _MAX_TIMEOUT * arrivals.interval_us)
+        return Timeouts(longest_us, None, no_bound(circumstance, "without the drift"))
     if timeouts.longest_us > _MAX_TIMEOUT * arrivals.interval_us:
         circumstance = f"if the timeout can exceed {_MAX_TIMEOUT:,} intervals"
         return Timeouts(guess_us, None, no_bound(circumstance, "for a shorter timeout"))
     return timeouts
 
 
-def _measure_timeouts(fresh: Estimator, arrivals: Arrivals) -> Timeouts:
+def _creep_us(fresh: Estimator, arrivals: Arrivals) -> int | None:
+    """Return how far drift moves the timeout in a long calm, or None if it keeps moving it.
+
+    An estimator that expects heartbeats at fixed times errs by all the drift since the start. One
+    that averages their arrival times, as NFD-E does, errs by the drift over half of its window.
+    """
+    if not arrivals.drift_ppm:
+        return 0
+    steady, *drifting = (
+        _calm_timeouts_us(fresh, arrivals.interval_us, ppm)
+        for ppm in (0, arrivals.drift_ppm, -arrivals.drift_ppm)
+    )
+    errors_us = [
+        max(abs(fast_us - steady_us), abs(slow_us - steady_us))
+        for steady_us, fast_us, slow_us in zip(steady, *drifting, strict=True)
+    ]
+    has_stopped = errors_us[-1] <= max(errors_us[:_LONG_CALM]) * 1.01 + 1  # allow for rounding
+    # If heartbeats are lost, a window spans more time.
+    return ceil(max(errors_us) / max(0.01, 1 - arrivals.network.loss)) if has_stopped else None
+
+
+def _calm_timeouts_us(estimator: Estimator, interval_us: int, ppm: int) -> list[int]:
+    timeouts_us = []
+    for sequence in range(1, _LONG_CALM + _FOLLOWING):
+        at_us = _drifted_us(sequence * interval_us, ppm)
+        estimator = estimator.heartbeat(sequence, at_us)
+        deadline_us = estimator.deadline_us()
+        timeouts_us.append(0 if deadline_us is None else max(0, deadline_us - at_us))
+    return timeouts_us
+
+
+def _drifted_us(time_us: int, ppm: int) -> int:
+    return time_us + time_us * ppm // SECOND
+
+
+def _measure_timeouts(fresh: Estimator, arrivals: Arrivals, creep_us: int) -> Timeouts:
     network, interval_us = arrivals.network, arrivals.interval_us
     # A heartbeat may come late by the jitter, and the mean may have been learned from early ones.
-    needed_us = interval_us + 2 * network.jitter_us
+    needed_us = _drifted_us(interval_us + 2 * network.jitter_us, arrivals.drift_ppm) + creep_us
     longest_us = 0
     mistaken = 0  # in intervals
     # An estimator that expects heartbeats at fixed times, as NFD-S does, sees them shifted.
     shifts_us = dict.fromkeys((0, arrivals.skew_us, -arrivals.skew_us))
-    for shift_us, on_time in product(shifts_us, _disturbances(arrivals)):
-        disturbance = [beat._replace(at_us=beat.at_us + shift_us) for beat in on_time]
+    drifts_ppm = dict.fromkeys((arrivals.drift_ppm, -arrivals.drift_ppm))
+    for shift_us, ppm, disturbance in product(shifts_us, drifts_ppm, _disturbances(arrivals)):
         estimator = fresh
         following = _regular(_FOLLOWING, interval_us, after=disturbance[-1])
         for count, heartbeat in enumerate((*disturbance, *following), start=1 - len(disturbance)):
-            estimator = estimator.heartbeat(*heartbeat)
+            at_us = _drifted_us(heartbeat.at_us, ppm) + shift_us
+            estimator = estimator.heartbeat(heartbeat.sequence, at_us)
             if (deadline_us := estimator.deadline_us()) is None:
                 continue
-            timeout_us = deadline_us - heartbeat.at_us
+            timeout_us = deadline_us - at_us
             longest_us = max(longest_us, timeout_us)
             if timeout_us <= needed_us:
                 mistaken = max(mistaken, count + 1)
     has_settled = mistaken < _FOLLOWING // 2
-    return Timeouts(longest_us, mistaken * interval_us if has_settled else None)
+    return Timeouts(longest_us + creep_us, mistaken * interval_us if has_settled else None)
 
 
 def _disturbances(arrivals: Arrivals) -> Iterator[list[_Heartbeat]]:

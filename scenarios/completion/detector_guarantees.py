@@ -10,6 +10,7 @@ from typing import Any
 
 from splitbrain.protocols.derived_defaults import is_default
 from splitbrain.protocols.detectors.estimator import Estimator
+from splitbrain.protocols.values import SECOND
 from splitbrain.scenarios.auto.fault_model import fault_model
 from splitbrain.scenarios.checks.network_summary import Network
 from splitbrain.scenarios.checks.rounding import round_up
@@ -83,12 +84,13 @@ def detector_guarantees(
         )
         # The checks above look only at the nodes that stay down.
         timely_us = bound_us + arrivals.stale_us
-        is_outage_hidden = bound_us < longest_outage_us <= timely_us and not unknown
+        due_us = conditions.with_drift(timely_us)
+        is_outage_hidden = bound_us < longest_outage_us <= due_us and not unknown
         yield guarantee(
             "timely-detection",
             timely_us,
             first_reason(unsettled, too_short, orphaned),
-            is_in_auto=longest_outage_us > timely_us and not unknown,
+            is_in_auto=longest_outage_us > due_us and not unknown,
             why_not_in_auto=_why_hidden(arrivals) if is_outage_hidden else "",
             options=_tolerated_mistakes(scenario, arrivals, heard_us),
         )
@@ -177,4 +179,6 @@ def _tolerated_mistakes(scenario: Scenario, arrivals: Arrivals, heard_us: int) -
     # Each heartbeat of the run may be the first of a series that is lost.
     n_heartbeats = len(scenario.nodes) ** 2 * ceil(scenario.duration_us / arrivals.interval_us)
     n_lost = ceil(log(RISK / n_heartbeats) / log(min(loss, 0.99)))
-    return {"max_mistake": format_duration(round_up(n_lost * arrivals.interval_us + heard_us, 2))}
+    longest_us = n_lost * arrivals.interval_us + heard_us
+    longest_us += longest_us * arrivals.drift_ppm // SECOND
+    return {"max_mistake": format_duration(round_up(longest_us, 2))}

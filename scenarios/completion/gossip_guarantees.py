@@ -24,7 +24,7 @@ _MIN_EXCHANGED = 0.01  # the least probability that both a gossip request and it
 def gossip_guarantees(scenario: Scenario, site: Any, conditions: Conditions) -> Iterator[Guarantee]:
     """Yield the guarantee that every rumor reaches every live node."""
     unless = first_reason(
-        conditions.unmodelled,
+        conditions.unmodelled_for_gossip,
         unmodelled_parameters(scenario, "members", "neighbours", "connection_limit"),
         conditions.endless,
     )
@@ -39,6 +39,8 @@ def gossip_guarantees(scenario: Scenario, site: Any, conditions: Conditions) -> 
         unless = "a rumor may be lost with its source, which may crash before passing it on"
     cycle_us = site.period_us + 2 * conditions.network.slowest_us
     cycles = _cycles_to_spread(site, len(scenario.nodes), conditions)
+    if scenario.release.widens_search:
+        cycles += min(cycles, _cycles_lost_to_offsets(scenario, site))
     yield Guarantee("delivered-to-all", cycles * cycle_us, unless)
     if not unless and scenario.release.widens_search and not is_bundled_protocol(type(site)):
         yield Guarantee("recovers", options={"may_refuse": []})
@@ -64,6 +66,16 @@ def _cycles_to_spread(site: Any, n_nodes: int, conditions: Conditions) -> int:
     growth = log(live_peers + 1) / log(1 + useful)
     stragglers = log(RISK / live_peers) / log(max(MIN_FAILURE, stays_alone))
     return ceil(growth + stragglers) + 1  # a node spreads a rumor from its next cycle on
+
+
+def _cycles_lost_to_offsets(scenario: Scenario, site: Any) -> int:
+    """Return how many cycles a site can miss because its clock starts below zero.
+
+    It takes that for a clock that was set back, starts with cycle 1, and gossips only in every
+    second period until the clock has caught up. Any other offset just shifts its cycles.
+    """
+    lag_us = max((-offset_us for offset_us, _ in scenario.clocks.values()), default=0)
+    return ceil(lag_us / site.period_us) + 1 if lag_us > 0 else 0
 
 
 def _rumors_survive(scenario: Scenario, site: Any, conditions: Conditions) -> bool:

@@ -60,11 +60,14 @@ class Guarantee:
 
 
 def guarantees_of(scenario: Scenario, profile: Profile, conditions: Conditions) -> list[Guarantee]:
-    """Return the guarantees of a core protocol, with bounds of two significant digits."""
+    """Return the guarantees of a core protocol, with bounds of two significant digits.
+
+    A protocol's function derives its bounds for clocks that keep time, and we add the drift here.
+    """
     # A seeded bug must meet the same bounds as the correct protocol.
     process = replace(scenario, mistake=None).maker()(scenario.nodes[0])
     return [
-        replace(guarantee, bound_us=round_up(guarantee.bound_us, digits=2))
+        replace(guarantee, bound_us=round_up(conditions.with_drift(guarantee.bound_us), 2))
         if guarantee.bound_us
         else guarantee
         for guarantee in _function(profile.guarantees)(scenario, process, conditions)

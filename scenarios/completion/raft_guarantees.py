@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from math import ceil, log
 from typing import Any
 
@@ -44,9 +45,13 @@ def raft_guarantees(scenario: Scenario, server: Any, conditions: Conditions) -> 
     )
     if not unless and 2 * conditions.max_down >= n_nodes:
         unless = "a majority may be missing at the end"
-    if not unless and (misfit := raft_timing.why_not_bounded(options, conditions.network, n_nodes)):
+    # On a follower's fast clock, both the messages and the leader's heartbeats seem late.
+    lateness_us = conditions.with_drift(options.heartbeat_us) - options.heartbeat_us
+    seeming_us = conditions.with_drift(slowest_us) + ceil(lateness_us / raft_timing.BOUNDED_DELAYS)
+    network = replace(conditions.network, slowest_us=seeming_us)
+    if not unless and (misfit := raft_timing.why_not_bounded(options, network, n_nodes)):
         unless = no_bound(misfit.circumstance, misfit.remedy)
-    rival_share = raft_timing.rival_share(options, conditions.network)
+    rival_share = raft_timing.rival_share(options, network)
     split_vote = min(0.5, max(MIN_FAILURE, (n_nodes - 1) * rival_share))
     # One round notices the old leader's silence, and one finds the next leader.
     rounds = 2 + ceil(log(RISK) / log(split_vote))

@@ -234,7 +234,7 @@ ELECTION_SAFETY = ["replicated-log", "linearizable", "recovers"]
         (
             "raft",
             {"parameters": LEASES, "clocks": {"n1": {"ppm": 9000}}},
-            ["replicated-log", "recovers"],
+            ["replicated-log", "eventual-leader", "recovers"],
             "clocks",
         ),
         (
