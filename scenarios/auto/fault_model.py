@@ -2,6 +2,9 @@
 
 Under ``max_delay``, delays are added only if a message is sure to arrive within the bound. None are
 added if the scenario has a ``topology``, or if the latency of ``link`` can reach half of the bound.
+
+Clock faults need an assumption that allows them. As a default, they would cause false alarms in any
+invariant that compares the timestamps of different nodes.
 """
 
 from __future__ import annotations

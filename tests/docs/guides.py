@@ -34,12 +34,6 @@ ONLY_LONG = ("cluster", "scenarios", "testing")
 INSTALLS = re.compile(r"^make |^\. \.venv/|--fetch")
 MENTION = re.compile(r"splitbrain \w+|.* [A-Z]{2,}\b.*")
 """Matches running text that only names a command, or has a placeholder such as ``FILE``."""
-NEEDS_A_STUDENT = (
-    "splitbrain run mine.lab.json",
-    "splitbrain replay 'LINK'",
-    "splitbrain lesson raft-figure-8 --exercise mine.lab.json",
-)
-"""Commands whose input, and therefore exit code, depends on what a student did in the lab."""
 COSTLY = re.compile(r"^splitbrain (site|cluster) |--on grpc")
 """Matches the commands that build the lab or start real nodes."""
 UNTIL_CTRL_C = re.compile(r"^splitbrain (serve\b|lesson [\w-]+( --bind \S+)?$)|--watch")
@@ -63,7 +57,7 @@ def is_exempt(command: Command) -> bool:
         return True
     if GRPC_EXAMPLE.fullmatch(command.text):  # tests/grpc_demo/examples compares it with the page
         return True
-    return command.text in NEEDS_A_STUDENT or bool(INSTALLS.search(command.text))
+    return bool(INSTALLS.search(command.text))
 
 
 def is_costly(step: Step) -> bool:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.docs.guides import GUIDES, NEEDS_A_STUDENT, ONLY_LONG, follow, is_costly, steps_to_follow
+from tests.docs.guides import GUIDES, ONLY_LONG, follow, is_costly, steps_to_follow
 from tests.docs.manual import PAGES
 
 pytestmark = pytest.mark.slow
@@ -26,11 +26,6 @@ def test_guide_works_without_its_costly_steps(page, tmp_path):
 )
 def test_whole_guide_works(page, tmp_path):
     follow(steps_to_follow(page), tmp_path)
-
-
-def test_every_exempt_command_is_still_printed():
-    for command in NEEDS_A_STUDENT:
-        assert f"$ {command}" in PAGES["classroom"]
 
 
 FAILING_TEST = "```python file=test_old.py\ndef test_old():\n    assert False\n```\n"
