@@ -131,7 +131,8 @@ def _is_made(configuration: Configuration, change: Change) -> bool:
 
 def _has_led_since(run: RunResult, record: OperationRecord, target: str) -> bool:
     """Return whether ``target`` has led in the term of the leader that was asked, or in a later."""
-    asked_term, target_term = 0, -1
+    asked_term = 0
+    target_term = -1
     for at_us, node, seen, _ in run.observations:
         if isinstance(seen, BecameLeader):
             if node == record.node and at_us < record.invoked_us:

@@ -101,7 +101,8 @@ class CommitReadings:
             if has_advanced:
                 self.advanced_us[node.id] = at_us
             if standing.leads and membership_field:
-                previous, membership = membership, getattr(now, membership_field, None)
+                previous = membership
+                membership = getattr(now, membership_field, None)
                 if has_new_role or membership is not previous:
                     self._note_members(standing, membership)
             self._changes.append((at_us, node.step_cause, standing, commit_index, log))

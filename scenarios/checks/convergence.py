@@ -149,7 +149,8 @@ def _compare_operations(run: RunResult, evidence: Evidence, so_far: Result) -> R
 
 
 def _compare_replicas(run: RunResult, field: str, evidence: Evidence) -> Result:
-    nodes, kinds = run.cluster.nodes, run.scenario.kinds
+    nodes = run.cluster.nodes
+    kinds = run.scenario.kinds
     with_field = [
         kind for kind in kinds if all(hasattr(nodes[name].process, field) for name in kind.nodes)
     ]

@@ -166,7 +166,8 @@ class OperationMonitor:
             return
         self._open_new_calls()
         node = self._replicas[name]
-        data, queues = node.process.data, _queues(node.process)
+        data = node.process.data
+        queues = _queues(node.process)
         updates = []
         for call in self._open_calls[name]:
             if call.record.completed_us in (None, self._cluster.now):
@@ -180,7 +181,8 @@ class OperationMonitor:
             self._has_queued_update = True
         if not updates and _has_written(name, self._latest_data[name], data):
             self._has_own_write = True  # as when a replica resolves a conflict between siblings
-        self._latest_data[name], self._latest_queues[name] = data, queues
+        self._latest_data[name] = data
+        self._latest_queues[name] = queues
 
     def _open_new_calls(self) -> None:
         history = self._cluster.history
@@ -249,7 +251,8 @@ class OperationMonitor:
         """Check that an update removed the additions that it had seen, and that an Add made one."""
         operation: Any = record.call
         seen = _tags_under(operation, states[0])
-        is_add, item = isinstance(operation, Add), operation.item
+        is_add = isinstance(operation, Add)
+        item = operation.item
         # Adding an item again need not remove its earlier tags, which has no effect on the value.
         replaced = {tag for tag in seen if not (is_add and tag.item == item)}
         for state in states:

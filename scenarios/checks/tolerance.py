@@ -137,7 +137,8 @@ def final_core(run: RunResult) -> Core | Exemption:
 
 def find_core(run: RunResult, damage: Damage) -> Core | Exemption:
     """Return the servers that must serve if this damage lasts."""
-    scenario, control = run.scenario, run.scenario.control
+    scenario = run.scenario
+    control = run.scenario.control
     if tolerance_of(run) == NONE:
         return _UNKNOWN_PROTOCOL
     if control.state == "failed":
@@ -186,7 +187,8 @@ def reachable_majority(
     run: RunResult, damage: Damage, voter_sets: Sequence[Sequence[NodeId]] = ()
 ) -> Core | Exemption:
     """Return the core that this damage leaves, whatever else may keep it from serving."""
-    scenario, tolerance = run.scenario, tolerance_of(run)
+    scenario = run.scenario
+    tolerance = tolerance_of(run)
     if tolerance == NONE:
         return _UNKNOWN_PROTOCOL
     assert scenario.traffic is not None

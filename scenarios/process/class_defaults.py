@@ -46,7 +46,8 @@ def class_defaults(cls: type) -> list[ClassDefault]:
     base = bundled_base(cls)
     if base is None or is_bundled_protocol(cls):
         return []
-    own, bundled = spec_of(cls).params, spec_of(base).params
+    own = spec_of(cls).params
+    bundled = spec_of(base).params
     assigned = {name for user in _user_classes(cls) for name in vars(user)}
     defaults: list[ClassDefault] = []
     for name in bundled:
@@ -64,7 +65,8 @@ def _user_classes(cls: type) -> Iterator[type]:
 
 
 def _own_options(cls: type, base: type) -> Iterator[ClassDefault]:
-    own, bundled = spec_of(cls).params["options"], spec_of(base).params["options"]
+    own = spec_of(cls).params["options"]
+    bundled = spec_of(base).params["options"]
     declared = {name for user in _user_classes(type(own)) for name in get_annotations(user)}
     in_effect = option_annotations(cls, hints_of)
     for name in option_annotations(base, hints_of):

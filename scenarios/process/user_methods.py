@@ -250,7 +250,8 @@ def _without_silenced(code: CodeType, lines: set[int]) -> list[int]:
     source = linecache.getlines(code.co_filename)
     kept = []
     silenced_indent = None
-    first, last = code.co_firstlineno, max(lines, default=0)
+    first = code.co_firstlineno
+    last = max(lines, default=0)
     for number, text in enumerate(source[first - 1 : last], first):
         statement = text.lstrip()
         indent = len(text) - len(statement)

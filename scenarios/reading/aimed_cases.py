@@ -85,7 +85,8 @@ class AimedCase:
             for path, value in values_at(raw, self.lengthened).items()
         }
         settings = {**longer, **self.preferences, **self.needs}
-        changed, paths = with_values(raw, settings), list(settings)
+        changed = with_values(raw, settings)
+        paths = list(settings)
         for key, items in self.appended.items():
             listed = changed.get(key) or []
             if not isinstance(listed, list):

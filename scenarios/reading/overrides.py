@@ -162,7 +162,8 @@ def _entry_name(raw: Raw, path: str) -> str:
 
 def _switch_off(raw: Raw, path: str) -> Raw:
     """Apply ``draw.NAME=off``: give every seed the entry's first, and so simplest, alternative."""
-    name, entries = _entry_name(raw, path), _entries(raw)
+    name = _entry_name(raw, path)
+    entries = _entries(raw)
     if name in (*AIMED_ENTRIES, DEALING):  # an old release has none, which is no error
         return _with_entry(raw, name, None) if name in entries else raw
     dimensions = parse_draw(entries)

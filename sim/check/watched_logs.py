@@ -286,7 +286,8 @@ class _Checker:
         """Describe the first restart after which a log ends before its committed entries did."""
         index = min(before.log.last_index, self._last_committed)
         while index > now.log.last_index and not self.loss_in_restart:
-            committer, entry = self._committers.get(index), entry_at(before.log, index)
+            committer = self._committers.get(index)
+            entry = entry_at(before.log, index)
             if entry is None:
                 return
             if committer is not None and committer.log[index] == entry:

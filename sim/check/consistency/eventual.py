@@ -123,7 +123,9 @@ class _ObjectHistory:
         after: str,
     ) -> None:
         self.note = ""
-        self._model, self._long_after, self._deadline = model, after, deadline
+        self._model = model
+        self._long_after = after
+        self._deadline = deadline
         self._agreed_reads: list[Task] = []  # one for each call, once they are known to agree
         self._of_key = "" if key is None else f" of {key!r}"
         self._updates = [task for task in tasks if task.call.op not in model.reads]
@@ -189,7 +191,8 @@ class _ObjectHistory:
             overwrite = find_overwrite(origin, converged_by)
             if overwrite is None:
                 continue
-            source, rival = overwrite.source, overwrite.rival
+            source = overwrite.source
+            rival = overwrite.rival
             what = (
                 f"the last reads{self._of_key} reflect {_describe_call(source.operation)} by "
                 f"client {source.operation.client}, and not its later "

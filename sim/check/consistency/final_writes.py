@@ -90,7 +90,8 @@ def _origins_of_elements(updates: Sequence[Task], reads: Sequence[Task]) -> Iter
         else:
             is_present = {read.call.value: bool(read.result)}
         for element in is_present:
-            op, tasks = "add" if is_present[element] else "remove", by_element[element]
+            op = "add" if is_present[element] else "remove"
+            tasks = by_element[element]
             rivals = [task for task in tasks if task.call.op != op and task.result is not False]
             yield Origin(read, [task for task in tasks if task.call.op == op], rivals)
 
@@ -99,7 +100,8 @@ def _rivals(
     model: Model, updates: Sequence[Task], sources: Sequence[Task], value: object
 ) -> list[Task]:
     """Return the updates of a register that would have replaced ``value``."""
-    rivals, appends = [], []
+    rivals = []
+    appends = []
     for task in _applied(model, updates):
         if task.call.op == "append":
             if task.call.value:

@@ -323,7 +323,8 @@ def _check_committed_on_majority(s: Step) -> str | None:
     holders = find_holders(s, index)
     if is_quorum(s.now.configuration, holders):
         if index > s.known.counted_index:  # `lost_entries` keeps these entries on a majority
-            s.known.counted_index, s.known.counted_configuration = index, s.now.configuration
+            s.known.counted_index = index
+            s.known.counted_configuration = s.now.configuration
         return None
     s.index, s.supporters = index, holders
     verb = "holds" if len(holders) == 1 else "hold"

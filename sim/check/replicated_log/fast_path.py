@@ -102,7 +102,8 @@ def passes_fast_path(
                     return False
         known.compared[node] = commit
         if is_leader and commit > known.counted_index:
-            known.counted_index, known.counted_configuration = commit, configuration
+            known.counted_index = commit
+            known.counted_configuration = configuration
         if commit > known.highest:
             known.highest = commit
             known.committed_in[term] = commit

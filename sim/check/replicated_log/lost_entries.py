@@ -38,7 +38,8 @@ def check_lost_entries(s: Step) -> str | None:
 
 def _find_lost_commits(s: Step) -> dict[int, int]:
     """Return the index and term of each committed entry that has left the log and the snapshot."""
-    old, now = s.earlier, s.now
+    old = s.earlier
+    now = s.now
     if old is None or old.log is now.log:
         return {}
     kept = now.log.shared_prefix(old.log) if s.before is None else s.last_unchanged_index

@@ -134,7 +134,8 @@ def is_own_helper(
     owner = next((cls for cls in reversed(user_classes) if _is_defined(old, cls)), None)
     if owner is None or not _is_defined(new, owner):
         return False
-    helper, override = vars(owner)[old], vars(owner)[new]
+    helper = vars(owner)[old]
+    override = vars(owner)[new]
     bundled = next((vars(cls)[new] for cls in bundled_classes[::-1] if new in vars(cls)), None)
     if _events(helper) or _is_marked_override(helper) or _events(override) - _events(bundled):
         return False

@@ -107,7 +107,8 @@ def _find_misfits(process: Any, base: type) -> Iterator[tuple[str, object]]:
 
 def _misfits_in(value: Any, hint: Any) -> list[object]:
     """Return the parts of a value that certainly contradict a type hint."""
-    cls, arguments = get_origin(hint) or hint, get_args(hint)
+    cls = get_origin(hint) or hint
+    arguments = get_args(hint)
     if cls in (Union, UnionType):
         misfits = [_misfits_in(value, alternative) for alternative in arguments]
         return misfits[0] if all(misfits) else []

@@ -38,7 +38,8 @@ def watch_lines(function: FunctionType, unreached: set[int]) -> Iterator[None]:
     if probes is None or is_reloaded:
         probes = _PROBES[function] = _Probes(function)
     probes.collect()  # what has run so far counts only for the blocks that were open
-    token, reached = object(), set[int]()
+    token = object()
+    reached = set[int]()
     probes.watchers[token] = reached
     try:
         if function.__code__ is probes.original:

@@ -168,7 +168,8 @@ def command(
         if notice := fixed_faults_notice(scenario, campaign.scenario):
             note(notice)
         note_implied_size(campaign.scenario)
-    pool, is_silent = pool_of(on, workers), quiet or as_json
+    pool = pool_of(on, workers)
+    is_silent = quiet or as_json
     try:
         path = ctx.with_resource(claim_folder(campaign, out, resume=resume or new is not None))
         is_stored = (path / IDENTITY).is_file()

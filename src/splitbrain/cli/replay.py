@@ -93,7 +93,8 @@ def command(ctx: click.Context, run: Path, trust: bool, as_json: bool, quiet: bo
         verdict = replace(verdict, why=f"{again.checks[0][0]}: {verdict.why}")
     is_maelstrom = "maelstrom" in again.scenario.kinds.protocols
     has_real_randomness = _has_real_randomness(again)
-    supposition, notes = again.supposition, again.notes
+    supposition = again.supposition
+    notes = again.notes
     del again  # a long run takes as much memory as its trace
     gc.collect()
     found = None

@@ -197,10 +197,12 @@ class _Search:
         rate = len(failing) / (len(failing) + evidence.seeds.passes.total())
         has_rate = len(failing) >= _ENOUGH_SEEDS and rate >= _HIGH_RATE
         if has_rate:
-            sample, seeds = evidence.seeds, failing
+            sample = evidence.seeds
+            seeds = failing
             switchable = [*range(len(self._options))]
         else:
-            sample, seeds = evidence.reruns, failing[:1]
+            sample = evidence.reruns
+            seeds = failing[:1]
             # Faults are generated for one cluster, and would not fit another.
             switchable = [one for one in failing[0].words if not self._options[one].is_size]
         tried: set[Options] = set()

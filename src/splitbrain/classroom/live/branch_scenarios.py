@@ -84,7 +84,8 @@ def without_nemesis_exemptions(raw: Mapping[str, Any]) -> dict[str, Any]:
 
 def editable_data(scenario: Scenario) -> dict[str, Any]:
     """Return a scenario's data with all that was assumed, but with its ``checks`` as written."""
-    completion, raw = scenario.completion, dict(scenario.raw)
+    completion = scenario.completion
+    raw = dict(scenario.raw)
     if completion is None or "checks" not in completion.written:
         return raw
     if completion.completed.get("checks") != raw.get("checks"):  # the seed has drawn other checks

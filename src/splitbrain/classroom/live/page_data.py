@@ -73,7 +73,8 @@ class RunSnapshot(NamedTuple):
             # An error may have left the nodes in a state that the checks cannot read.
             with suppress(Exception) if course.error else nullcontext():
                 guarantees = guarantees_so_far(check_so_far(run))
-        branch, until_us = session.branch, course.until_us
+        branch = session.branch
+        until_us = course.until_us
         return cls(branch, course, lines, until_us, whole, narration, guarantees, record, verdict)
 
     def payload(
@@ -98,7 +99,8 @@ class RunSnapshot(NamedTuple):
             result = self.course.result(checked=True)
             explained = explained_result(result)
         else:
-            result, explained = self.verdict.run, self.verdict.to_json()
+            result = self.verdict.run
+            explained = self.verdict.to_json()
         guide, finding = (None, None) if guiding is None else guiding(self.branch, result)
         trace = b"".join((*self.lines, self.course.recorder.footer_line(result.end_us)))
         page = page_data(Source(trace, explained, record=record_run(result)))

@@ -222,7 +222,8 @@ class Room:
                 return
             if not self._awaits_verdict():
                 return
-            scenario, verdict = self.session.scenario_to_check(), self._verdicts.get(course)
+            scenario = self.session.scenario_to_check()
+            verdict = self._verdicts.get(course)
 
         def is_wanted() -> bool:
             with self._lock:

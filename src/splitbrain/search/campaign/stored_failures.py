@@ -62,7 +62,9 @@ def read_campaign(folder: Path) -> StoredCampaign:
             f"{folder}: {IDENTITY} or {SEEDS} is damaged; run the campaign again"
         ) from None
     pin_hash_seed(identity.get("hash_seed"))
-    home, file, needs = None, "", {}
+    home = None
+    file = ""
+    needs = {}
     with suppress(OSError, ValueError, LookupError, TypeError):  # a killed campaign has no summary
         summary = json.loads((folder / SUMMARY).read_bytes())
         file = shlex.split(summary["command"])[0]

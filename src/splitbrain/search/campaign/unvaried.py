@@ -39,7 +39,8 @@ def unvaried_settings(scenario: Scenario, summary: Mapping[str, Any]) -> dict[st
     """
     if summary["verdict"] != "ok" or not _is_subclass_under_auto_checks(scenario):
         return {}
-    cls, coverage = scenario.right.classes[0], summary["coverage"]
+    cls = scenario.right.classes[0]
+    coverage = summary["coverage"]
     dimensions = parse_draw(scenario.raw.get("draw")).values()
     drawn = {path.partition(".")[0] for dimension in dimensions for path in dimension.paths}
     faults = {kind.partition(":")[0] for kind in coverage["faults"]}

@@ -93,7 +93,8 @@ def changed_statement(step: RecordedStep, override: Method, expected: Behaviour)
 
 
 def _own_event_types(subclass: Subclass) -> set[type]:
-    own, bundled = spec_of(subclass.cls), spec_of(subclass.bundled)
+    own = spec_of(subclass.cls)
+    bundled = spec_of(subclass.bundled)
     return {*own.handlers, *own.timers} - {*bundled.handlers, *bundled.timers}
 
 

@@ -56,7 +56,8 @@ class _Simulator(ScenarioSimulator):
         def between_slices(done_us: int, work_us: int) -> None:
             is_due = self.examine_us < simulation.cluster.now and done_us < work_us
             if self.examine is not None and is_due:
-                examine, self.examine = self.examine, None
+                examine = self.examine
+                self.examine = None
                 examine(simulation.result())
 
         if self.examine is not None:

@@ -188,7 +188,9 @@ class _Search:
         ``test`` guides the search. Only a whole rerun makes the step that it finds the cause.
         """
         steps = self._steps
-        in_time, too_late = -1, len(steps)  # indexes; after the last step, nothing is left to undo
+        # These are indexes. After the last step, nothing is left to undo.
+        in_time = -1
+        too_late = len(steps)
         guesses = self._guesses()
         stride = 1
         while too_late - in_time > 1:

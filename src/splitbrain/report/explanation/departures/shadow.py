@@ -132,7 +132,8 @@ class RecordedStep:
     @cached_property
     def kind(self) -> Hashable:
         """How the two classes differ in this step, without the values."""
-        own, bundled = self.own, self.bundled
+        own = self.own
+        bundled = self.bundled
         assert bundled is not None
         extra = frozenset(map(_kind_of, own.extra_effects(bundled)))
         missing = frozenset(map(_kind_of, bundled.extra_effects(own)))
@@ -206,7 +207,8 @@ def _dispatch_without(
 
 def _lacks_handler(cls: type, subclass: type, event: Event) -> bool:
     """Return whether ``subclass`` has a handler for an event, and ``cls`` has none."""
-    spec, own = spec_of(cls), spec_of(subclass)
+    spec = spec_of(cls)
+    own = spec_of(subclass)
     value = value_of(event)
     if type(value) is Inner:
         return value.part in own.inner and value.part not in spec.inner
@@ -269,7 +271,8 @@ class Interception:
                 without_shortcuts(cluster, name).dispatch = self._dispatch
 
     def _dispatch(self, process: Any, event: Event, ctx: InstrumentedContext) -> None:
-        now, previous = self._engine.now, self.position
+        now = self._engine.now
+        previous = self.position
         self.position = Position(now, previous.order + 1 if now == previous.time_us else 0)
         self.step(self._subclasses[type(process)], process, event, ctx)
 
@@ -320,7 +323,9 @@ class Shadow(Interception):
         if node.step_cause not in self._window or self._budget <= 0:
             dispatch(process, event, ctx)
             return
-        before, timers, tee = _copy(process), frozenset(node.timers), _Tee(ctx)
+        before = _copy(process)
+        timers = frozenset(node.timers)
+        tee = _Tee(ctx)
         dispatch(process, event, tee)
         step = self.last = RecordedStep(
             subclass=subclass,

@@ -57,7 +57,8 @@ class _Writer:
         names = one.differing_fields(other)
         important = [name for name in names if root_field(name) in self._important]
         important.sort(key=lambda name: self._important.index(root_field(name)))
-        extra, missing = one.extra_effects(other), other.extra_effects(one)
+        extra = one.extra_effects(other)
+        missing = other.extra_effects(one)
         timers = [item for item in extra if isinstance(item, SetTimer | CancelTimer)]
         outputs = [item for item in extra if not isinstance(item, SetTimer | CancelTimer)]
         # A counter or a flag says more at a glance than a table does.
@@ -97,7 +98,8 @@ class _Writer:
         return changes
 
     def _differences(self, name: str, after: Behaviour) -> list[Change]:
-        old, new = to_json_data(self._before[name]), to_json_data(after.fields[name])
+        old = to_json_data(self._before[name])
+        new = to_json_data(after.fields[name])
         return list(differences((name, None), name, old, new, self._sets))
 
     def _kept(self, name: str, one: Behaviour, other: Behaviour) -> str:
