@@ -40,7 +40,7 @@ _CLASS_IN_FILE = re.compile(r"(?P<module>\w+(?:[/\\]\w+)*)\.py::?(?P<name>\w+)")
 
 @dataclass(frozen=True, slots=True)
 class Alternative:
-    """What to run instead of a class that stands for no scenario.
+    """The command to run instead of a class that stands for no scenario.
 
     Attributes:
         reason: What the class is, in words that lead up to the command.
@@ -57,10 +57,8 @@ class Alternative:
         """The command line to paste into a shell."""
         if not self.scenario:
             return "splitbrain new protocol example"
-        words = ["splitbrain", "fuzz", self.scenario]
-        for path, value in self.changes.items():
-            words += ["--set", format_assignment(path, value)]
-        return shell.join(words)
+        assignments = (format_assignment(path, value) for path, value in self.changes.items())
+        return shell.join(["splitbrain", "fuzz", self.scenario, *shell.set_options(assignments)])
 
 
 def names_class(name: str) -> bool:

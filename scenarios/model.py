@@ -115,7 +115,7 @@ class Completion:
 
 
 class ControlFinding(NamedTuple):
-    """What a control with the bundled Raft has shown, and so what ``recovers`` may demand.
+    """The result of a control with the bundled Raft, which limits what ``recovers`` may demand.
 
     It belongs to the scenario, so that every rerun of an excused run is excused too.
 

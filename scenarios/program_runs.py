@@ -1,4 +1,4 @@
-"""What the runner does for the nodes that are programs, such as commands and asyncio code."""
+"""The runner's steps for the nodes that are programs, such as commands and asyncio code."""
 
 from __future__ import annotations
 

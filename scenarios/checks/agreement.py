@@ -1,4 +1,4 @@
-"""Gives the check ``agreement`` a run's observations, and what its servers told their clients."""
+"""Gives the check ``agreement`` a run's observations, and the values that its servers returned."""
 
 from __future__ import annotations
 

@@ -226,11 +226,10 @@ class OperationMonitor:
                 # another update may remove the item first.
                 may_be_absent = has_waited or item not in states[0].dots
                 is_right = answer is True or (answer is False and may_be_absent)
-                problem = (
-                    self._wrong_tags(call.record, states)
-                    if is_right
-                    else _wrong_result(answer, True)
-                )
+                if is_right:
+                    problem = self._wrong_tags(call.record, states)
+                else:
+                    problem = _wrong_result(answer, True)
             case Remove(), _:
                 problem = "" if answer is False else _wrong_result(answer, False)
             case Add(), AddWinsSet() | Siblings():
@@ -321,9 +320,8 @@ def _wrong_read(answer: object, states: list[Any]) -> str:
                 return ""
         elif answer == value:
             return ""
-    return _wrong_result(
-        answer, tuple(sorted(value, key=repr)) if isinstance(value, frozenset) else value
-    )
+    expected = tuple(sorted(value, key=repr)) if isinstance(value, frozenset) else value
+    return _wrong_result(answer, expected)
 
 
 def _wrong_edit(edit: Insert | Erase, texts: list[str], has_waited: bool) -> str:

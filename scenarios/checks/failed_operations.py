@@ -26,7 +26,7 @@ def has_succeeded(record: OperationRecord) -> bool:
 def is_refused(record: OperationRecord) -> bool:
     """Return whether an operation failed for a reason of its own, such as "sold out".
 
-    A client that gives up reports a timeout, or the last reason for which it was told to retry.
+    A client that gives up reports a timeout, or the last reason that a server gave for a retry.
     The outcome's kind does not tell: a refused write is ``info`` if a duplicate may still arrive.
     """
     if record.outcome is None or has_succeeded(record):

@@ -13,7 +13,7 @@ from dataclasses import dataclass, replace
 from statistics import fmean
 from typing import TYPE_CHECKING
 
-from splitbrain._runtime.text import join_with_and
+from splitbrain._runtime.text import join_with_and, join_with_or
 from splitbrain.protocols.client import fail
 from splitbrain.scenarios.checks import tolerance
 from splitbrain.scenarios.checks.client_queues import answerable_calls, sending_times
@@ -328,13 +328,17 @@ class Recovery:
             return f"{len(calls):,} × success of an earlier call"
         return describe_calls(run, calls)
 
+    def _describe_failure(
+        self, run: RunResult, kinds: Sequence[type]
+    ) -> tuple[list[OperationRecord], str]:
+        """Return the calls that show that some types were not served, and a clause on them."""
+        late = [call for kind in kinds for call in self._late_calls(run, kind)]
+        calls = self._without_early_successes(late)
+        return calls, f"{self._describe_absence(run, kinds)}: {self._describe_outcomes(run, calls)}"
+
     def _violation(self, run: RunResult, failing: Sequence[type]) -> Result:
-        calls = [call for kind in failing for call in self._late_calls(run, kind)]
-        calls = self._without_early_successes(calls)
-        why = (
-            f"{supposing_clause(run.plan)}{self._describe_absence(run, failing)}: "
-            f"{self._describe_outcomes(run, calls)}. {self._advice(run)}"
-        )
+        calls, finding = self._describe_failure(run, failing)
+        why = f"{supposing_clause(run.plan)}{finding}. {self._advice(run)}"
         # The first calls may have met a broken connection, so show the first of the usual failures.
         ((commonest, _),) = Counter(map(_reason, calls)).most_common(1)
         usual = (call for call in calls if _reason(call) == commonest)
@@ -362,13 +366,11 @@ class Recovery:
 
     def _silence(self, run: RunResult, unanswered: Sequence[type]) -> Result:
         """Return the result for types that get no answer, although the faults are not to blame."""
-        calls = [call for kind in unanswered for call in self._late_calls(run, kind)]
-        calls = self._without_early_successes(calls)
+        calls, finding = self._describe_failure(run, unanswered)
+        control = describe_control(self.faults_of_control(run))
         why = (
-            f"{self._describe_absence(run, unanswered)}: {self._describe_outcomes(run, calls)}. "
-            f"Such operations also fail {describe_control(self.faults_of_control(run))}, but a "
-            "timeout is no correct refusal. If they are only slow, raise the `bound` of `recovers` "
-            "or the clients' timeout"
+            f"{finding}. Such operations also fail {control}, but a timeout is no correct refusal. "
+            "If they are only slow, raise the `bound` of `recovers` or the clients' timeout"
         )
         return self._inconclusive(calls, why)
 
@@ -513,8 +515,7 @@ def name_of(kind: type) -> str:
 
 def name_types(kinds: Collection[type]) -> str:
     """Name types of operation in a sentence: "cas, get or put"."""
-    *others, last = sorted(map(name_of, kinds))
-    return f"{', '.join(others)} or {last}" if others else last
+    return join_with_or(sorted(map(name_of, kinds)))
 
 
 def describe_calls(run: RunResult, calls: Sequence[OperationRecord]) -> str:

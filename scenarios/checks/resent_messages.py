@@ -1,4 +1,4 @@
-"""Finds a message of two-phase commit that is resent for ever, although nothing is left to do.
+"""Finds a message of two-phase commit that keeps being resent, although nothing is left to do.
 
 Suppose that a coordinator ignores acknowledgements. Every transaction is atomic and ends in time,
 but none is ever forgotten, so the traffic grows with each. We therefore let a cluster without

@@ -32,7 +32,9 @@ def with_estimator_defaults(raw: Raw) -> Raw:
     written = {name: _with_durations(name, options) for name, options in detectors.items()}
     raw = with_values(raw, {_DETECTORS: written})
     for dimension in parse_draw(raw["draw"]).values():
-        for settings in dimension.alternatives if isinstance(dimension, Choices) else ():
+        if not isinstance(dimension, Choices):
+            continue
+        for settings in dimension.alternatives:
             for name in detectors:
                 if options := settings.get(f"{_DETECTORS}.{name}"):
                     options |= _with_durations(name, options)  # in our copy of the data

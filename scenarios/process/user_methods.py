@@ -30,6 +30,7 @@ from splitbrain._compat.inspection import function_of, names_used
 from splitbrain._compat.members import names_of_member
 from splitbrain._runtime.error_attribution import SourceLine
 from splitbrain._runtime.first_call import can_watch, real_code, watch_first_call
+from splitbrain._runtime.introspection.none_analysis import is_bundled
 from splitbrain._runtime.line_probes import watch_lines
 from splitbrain._runtime.method_coverage import UnreachedLines
 from splitbrain._runtime.parameters import HookName
@@ -139,24 +140,20 @@ def _find_methods(classes: Sequence[type]) -> list[_Method]:
     ]
 
 
-def _is_bundled(definition: type | FunctionType) -> bool:
-    return str(definition.__module__).startswith("splitbrain.")
-
-
 def _is_variant(cls: type) -> bool:
     """Return whether a user's class extends a bundled protocol, and not just an interface."""
-    if _is_bundled(cls) or issubclass(cls, Enum):
+    if is_bundled(cls) or issubclass(cls, Enum):
         return False
     return any(is_bundled_protocol(base) and not inspect.isabstract(base) for base in cls.__mro__)
 
 
 def _user_methods(cls: type) -> Iterator[_Method]:
     for owner in cls.__mro__[:-1]:
-        if _is_bundled(owner):
+        if is_bundled(owner):
             continue
         for name, member in vars(owner).items():
             function = function_of(member)
-            if function is not None and not _is_bundled(function):
+            if function is not None and not is_bundled(function):
                 # `_compat` moves a method that it sets aside to another attribute.
                 own_name = function.__name__ if function.__name__ in vars(owner) else name
                 yield _Method(cls, owner, own_name, function)
@@ -169,7 +166,7 @@ def _names_called_outside_runs(methods: Sequence[_Method], classes: Sequence[typ
     call, and whatever they or the constructors call in turn.
     """
     bases = [base for cls in classes for base in cls.__mro__[:-1]]
-    used_by_protocols = {name for base in bases if _is_bundled(base) for name in _uses_of(base)}
+    used_by_protocols = {name for base in bases if is_bundled(base) for name in _uses_of(base)}
     found = set(_LOOKED_UP)
     found.update(name for cls in classes for one in _constructors(cls) for name in names_used(one))
     for method in methods:
@@ -200,7 +197,7 @@ def _uses_of(bundled: type) -> frozenset[str]:
 
 
 def _inherited_names(cls: type) -> set[str]:
-    return {name for base in cls.__mro__ if _is_bundled(base) for name in vars(base)}
+    return {name for base in cls.__mro__ if is_bundled(base) for name in vars(base)}
 
 
 def _is_entry_point(method: _Method) -> bool:
@@ -226,7 +223,7 @@ def _is_replaced(method: _Method) -> bool:
 
 
 def _is_unedited_copy(method: _Method) -> bool:
-    bundled = (base for base in method.cls.__mro__ if _is_bundled(base))
+    bundled = (base for base in method.cls.__mro__ if is_bundled(base))
     originals = (function_of(vars(base).get(method.name)) for base in bundled)
     own = _instructions(real_code(method.function))
     return any(one is not None and _instructions(one.__code__) == own for one in originals)
@@ -281,7 +278,7 @@ def _find_obstacle(method: _Method, classes: Iterable[type]) -> str:
 def _is_mentioned(method: _Method, classes: Iterable[type]) -> bool:
     """Return whether another method uses a method's name. Its own ``super()`` call is no use."""
     for base in (base for cls in classes for base in cls.__mro__[:-1]):
-        if _is_bundled(base):
+        if is_bundled(base):
             used: Collection[str] = _uses_of(base)
         else:
             others = (one for one in vars(base).values() if function_of(one) is not method.function)
@@ -292,7 +289,7 @@ def _is_mentioned(method: _Method, classes: Iterable[type]) -> bool:
 
 
 def _overridable_methods(cls: type) -> list[str]:
-    bundled = (base for base in cls.__mro__ if _is_bundled(base))
+    bundled = (base for base in cls.__mro__ if is_bundled(base))
     return sorted(
         {name for base in bundled for name, one in vars(base).items() if function_of(one)}
     )

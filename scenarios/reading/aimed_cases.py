@@ -143,7 +143,8 @@ class AimedCase:
         # Whoever replaces a list wants nothing else in it, and whoever chooses the nemesis has
         # chosen the faults.
         appended = {key: items for key, items in self.appended.items() if target != (key,)}
-        if appended.keys() - {"checks"} != self.appended.keys() - {"checks"}:
+        replaced_lists = self.appended.keys() - appended.keys()
+        if replaced_lists - {"checks"}:
             return EMPTY
         if target[0] == "nemesis" and "faults" in appended:
             nemeses = (with_values(raw, one).get("nemesis") for one in values)

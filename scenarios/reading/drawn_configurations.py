@@ -211,11 +211,13 @@ class _ConfigurationSpace:
         # The shrinker may change what the record lists with several values, so it lists what the
         # cases need with only one.
         needs = [resolve_path(raw, path) for case in cases.values() for path in case.needs]
-        record = {}
+        record: dict[str, Any] = {}
         for name, dimension in self.dimensions.items():
             is_needed = any(overlap(path, need) for path in self._paths[name] for need in needs)
-            fixed = {"one_of": [values_at(raw, dimension.paths)]} if is_needed else None
-            record[name] = fixed or self._record[name]
+            if is_needed:
+                record[name] = {"one_of": [values_at(raw, dimension.paths)]}
+            else:
+                record[name] = self._record[name]
         record |= {name: {"one_of": [values_at(raw, paths[name])]} for name in cases}
         concrete = read_with_draw(with_values(raw, {"drawn": record}), self.base.source)
         return concrete if all(case.fits_assumptions(concrete) for case in cases.values()) else None

@@ -92,9 +92,7 @@ def with_overrides(raw: Mapping[str, Any], changes: Mapping[str, Any]) -> Raw:
         changed.pop(ENDS_EARLY, None)
     errors: list[FieldError] = []
     spelled: dict[str, str] = {}  # canonical path -> how the user first wrote it
-    # `off` comes before the other overrides, so that it never undoes one of them.
-    ordered = sorted(changes.items(), key=lambda one: (one[0] != "draw", not _is_off(*one)))
-    for path, value in ordered:
+    for path, value in sorted(changes.items(), key=_rank_of_override):
         try:
             first = spelled.setdefault(without_alias(changed, path), path)
             if first != path:
@@ -114,6 +112,14 @@ def with_overrides(raw: Mapping[str, Any], changes: Mapping[str, Any]) -> Raw:
 
 def _override_error(*errors: FieldError) -> ScenarioError:
     return ScenarioError(Problem.of(error, "--set") for error in errors)
+
+
+def _rank_of_override(override: tuple[str, Any]) -> int:
+    """Order a new ``draw`` section first, and then ``off``, so that it undoes no other override."""
+    path, value = override
+    if path == "draw":
+        return 0
+    return 1 if _is_off(path, value) else 2
 
 
 def _is_off(path: str, value: object) -> bool:

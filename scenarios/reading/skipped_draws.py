@@ -15,6 +15,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
+from splitbrain._runtime.introspection.none_analysis import is_bundled
 from splitbrain.protocols.message_dependencies import declared_fields
 from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.model import Scenario
@@ -62,7 +63,7 @@ def applicable_dimensions(scenario: Scenario) -> dict[str, Dimension]:
 
 
 def _has_only_bundled_classes(scenario: Scenario) -> bool:
-    return all(cls.__module__.startswith("splitbrain.") for cls in scenario.kinds.classes)
+    return all(map(is_bundled, scenario.kinds.classes))
 
 
 def _draws_keep_alive(scenario: Scenario) -> bool:

@@ -1,4 +1,4 @@
-"""What a run did not check, although its verdict may be a pass."""
+"""Caveats: the notes on what a run did not check, although its verdict may be a pass."""
 
 from __future__ import annotations
 

@@ -22,7 +22,7 @@ FAIR_BOUND = Obligation("fair-bound", "time bounds")
 
 @dataclass(frozen=True, slots=True)
 class Fitting:
-    """What was changed for a subclass.
+    """The changes that were made to a scenario for a subclass.
 
     Attributes:
         defaults: The parameters that keep the subclass's own default.

@@ -2,7 +2,7 @@
 
 Source: Lamport, "Paxos Made Simple", 2001, §2.1: only a proposed value may be chosen (validity);
 only a single value is chosen (agreement); a process never learns that a value has been chosen
-unless a majority of the acceptors accepted it in one ballot. A client that is told the chosen
+unless a majority of the acceptors accepted it in one ballot. A client that receives the chosen
 value is a learner too.
 
 Servers must emit ``Proposed(value)`` and either ``Chosen(value, ballot)`` or ``Decided(value,
@@ -361,7 +361,7 @@ def check_agreement_and_validity(
         servers: The number of non-Byzantine servers. With several, a pass needs a second learner
             or a majority of acceptors to compare the first learner with.
         chosen: The values that majorities accepted, for a caller that has no ``acceptors``.
-        answers: What non-Byzantine servers told their clients.
+        answers: The values that non-Byzantine servers returned to their clients.
     """
     records = list(observations)
     evidence = Evidence(_LEARNING, _VALIDITY, _AGREEMENT)
@@ -442,7 +442,7 @@ def _check_answers(
     acceptors: AcceptorMonitor | None,
     first: _Learning | None,
 ) -> None:
-    """Check that clients were told the learned value, and not before a majority accepted it."""
+    """Check that clients received the learned value, and not before a majority accepted it."""
     ordered = sorted(answers, key=lambda answer: answer.at_us)
     for at_us, value, call in ordered:
         evidence.count(_ANSWERS)
@@ -456,7 +456,7 @@ def _check_answers(
             conflict = "no majority had accepted a value yet"
         else:
             continue
-        why = f"{call.node} told a client that {value!r} was chosen, but {conflict}"
+        why = f"{call.node} returned {value!r} to a client as the chosen value, but {conflict}"
         nodes = dict.fromkeys(one.node for one in calls)
         evidence.violate(_ANSWERS, why, nodes, at_us, operations=calls, values=[value])
         return

@@ -21,7 +21,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Literal, TypeAlias
 
-from splitbrain.sim.check.result import Obligation, Ok, Result
+from splitbrain.sim.check.result import Obligation
 
 Kind: TypeAlias = Literal["operations", "transactions"]
 """Whether a history consists of single operations or of transactions."""
@@ -203,9 +203,3 @@ def strongest_models(names: Iterable[str]) -> tuple[str, ...]:
 
 OVERWRITE_NOTE = "overwrite_note"
 """The fact with which ``eventual`` holds, although a final value's own writer replaced it."""
-
-
-def overwrite_notes(results: Iterable[Result]) -> list[str]:
-    """Return the `OVERWRITE_NOTE` of each result that has one."""
-    facts = (result.facts() for result in results if isinstance(result, Ok))
-    return [str(one[OVERWRITE_NOTE]) for one in facts if OVERWRITE_NOTE in one]

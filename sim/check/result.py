@@ -340,6 +340,12 @@ def build_violation(
     return Violated(why, Counterexample(nodes, time_us, ids, why))
 
 
+def notes_in_facts(results: Iterable[Result], *names: str) -> list[str]:
+    """Return the facts of these names from the results that hold. Each qualifies its pass."""
+    all_facts = (result.facts() for result in results if isinstance(result, Ok))
+    return [str(facts[name]) for facts in all_facts for name in names if name in facts]
+
+
 def _freeze_facts(facts: Facts) -> tuple[tuple[str, object], ...]:
     pairs = facts.items() if isinstance(facts, Mapping) else facts
     return tuple((name, _freeze_fact_value(name, value)) for name, value in pairs)

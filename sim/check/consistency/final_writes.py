@@ -18,7 +18,7 @@ from splitbrain.sim.check.linearizable.search_input import Task
 
 
 class Conditions(NamedTuple):
-    """What may keep a correct store from ordering a client's updates as they were made.
+    """The circumstances in which a correct store may reorder a client's updates.
 
     Attributes:
         has_clock_skew: Whether a clock was wrong, so that a later write may lose to an earlier one.

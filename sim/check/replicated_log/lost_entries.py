@@ -5,7 +5,7 @@ then makes n2 truncate its log. Leader completeness breaks only if n2 wins an el
 gets the entry again, which is rare. So we count the entry's copies as soon as n2 removes it.
 
 A correct Raft always passes. The servers that a leader counted for a commit have reached its term,
-and every leader from that term on has the entry (§5.4.3), so none of them is told to remove it.
+and every leader from that term on has the entry (§5.4.3), so no leader makes them remove it.
 Only the other servers may still obey a deposed leader.
 """
 

@@ -24,6 +24,7 @@ from splitbrain._api.errors import ArgumentError, NoFailureError
 from splitbrain._api.importable_names import interactive_code, require_importable_by_workers
 from splitbrain._api.loading import assignments, dotted, load_with, without_class
 from splitbrain._api.multi_run_results import BatchResult
+from splitbrain._runtime import shell
 from splitbrain.report.campaign import MAX_EXPLAINED_KINDS
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.needed_options import needs_lines
@@ -307,7 +308,7 @@ def plan_for(
     line that runs the same scenario.
     """
     validate_coverage_conditions(scenario)
-    options = (word for text in assignments(overrides) for word in ("--set", text))
+    options = shell.set_options(assignments(overrides))
     return Campaign(scenario, (*command, *options), metrics)
 
 

@@ -64,7 +64,7 @@ class BatchResult(CheckedResult):
 
     @property
     def caveats(self) -> tuple[Mapping[str, Any], ...]:
-        """What runs did not check: ``kind``, ``count``, and the first ``seed`` and ``text``."""
+        """The runs' caveats: ``kind``, ``count``, and the first ``seed`` and ``text``."""
         return tuple(self.summary.get("caveats", ()))
 
     def __bool__(self) -> bool:

@@ -46,7 +46,7 @@ class MethodCoverage:
         """Add a run."""
         self._runs += 1
         for method, cause in row.get("methods", {}).items():
-            self._calls[method] += cause is None
+            self._calls[method] += 1 if cause is None else 0  # a method that never ran needs its 0
             if cause is None or method not in self._causes:
                 self._causes[method] = cause
         for method, entry in row.get("unreached_lines", {}).items():

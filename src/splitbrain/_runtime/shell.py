@@ -25,6 +25,11 @@ def quote(word: str) -> str:
     return f'"{escaped}"'
 
 
+def set_options(assignments: Iterable[str]) -> list[str]:
+    """Return the arguments that pass each ``PATH=VALUE`` with ``--set``."""
+    return [word for assignment in assignments for word in ("--set", assignment)]
+
+
 def with_mistake_option(command: Sequence[str]) -> Sequence[str]:
     """Write a final ``--set mistake=NAME`` as ``--mistake NAME``, which is how users type it."""
     key, _, name = command[-1].partition("=")

@@ -18,6 +18,12 @@ def join_with_and(words: Sequence[str]) -> str:
     return f"{', '.join(first)} and {last}" if first else last
 
 
+def join_with_or(words: Sequence[str]) -> str:
+    """Join one or more alternatives as in a sentence: "n1, n2 or n3"."""
+    *first, last = words
+    return f"{', '.join(first)} or {last}" if first else last
+
+
 def join_first(items: Sequence[str], limit: int, separator: str = ", ") -> str:
     """Join the first ``limit`` items and count the rest, unless only one is left."""
     more = len(items) - limit

@@ -14,7 +14,8 @@ from splitbrain.cli.common import json_option, note, print_result, with_examples
 from splitbrain.cli.error_handling import CommandError, worst_exit_code
 from splitbrain.cli.options import time_option
 from splitbrain.report.table import coloured, table
-from splitbrain.sim.check.consistency_models import MODELS, overwrite_notes
+from splitbrain.sim.check.consistency_models import MODELS, OVERWRITE_NOTE
+from splitbrain.sim.check.result import notes_in_facts
 from splitbrain.sim.check.workloads.registry import WORKLOADS
 
 if TYPE_CHECKING:
@@ -158,7 +159,7 @@ def command(
         data["consistency"] = {name: one.to_json() for name, one in result.results.items()}
         if "all" in consistency:
             data["strongest"] = [*result.strongest]
-        data["notes"] += overwrite_notes(result.results.values())
+        data["notes"] += notes_in_facts(result.results.values(), OVERWRITE_NOTE)
         notes = (f"  {text}" for text in data["notes"])
         lines = chain(_verdicts(result.results, data.get("strongest")), notes)
         print_result(as_json, data, lines)

@@ -541,7 +541,7 @@ def _raise_if_stopped(run: RunResult, scenario: Scenario, settings: Settings) ->
 def _run_error(scenario: Scenario, seed: int, settings: Settings, *more: str) -> RunStopped:
     """Build the error for a run that raised, with the command that reproduces it."""
     words = ["splitbrain", "run", settings.name, "--seed", str(seed), *more]
-    words += [word for change in settings.changes for word in ("--set", change)]
+    words += shell.set_options(settings.changes)
     return RunStopped(
         f"the run of {scenario.name} seed {seed}", shell.with_trust(shell.join(words))
     )

@@ -56,7 +56,7 @@ def command(
         print_text(text) if sys.stdout.isatty() else click.echo(text)  # escape only for a terminal
         return
     loaded = load_scenario(scenario, changes)
-    arguments = shell.join([scenario, *(word for change in changes for word in ("--set", change))])
+    arguments = shell.join([scenario, *shell.set_options(changes)])
     print_result(as_json, _as_json(loaded), _lines(loaded, arguments))
 
 

@@ -53,6 +53,6 @@ def _offers(all_needs: Sequence[Mapping[str, Any]]) -> Iterator[str]:
             paths = {setting.partition("=")[0] for setting in option.get("off", ())}
             if paths and offered.isdisjoint(paths):
                 offered |= paths
-                flags = shell.join(word for one in option["off"] for word in ("--set", one))
+                flags = shell.join(shell.set_options(option["off"]))
                 condition = f"If {needs['class']} does not support {option['option']}"
                 yield one_line(f"{condition}, fuzz it with {flags}")

@@ -75,10 +75,9 @@ def up_to_verdict(run: RunResult) -> Iterator[str]:
     if scenario.drawn:
         drawn = one_line(f"drawn: {format_settings(scenario.drawn)}")
         if len(drawn) > WIDTH:
-            in_words = describe_drawn_options(scenario)
-            drawn = (
-                truncate(f"drawn: {in_words}" if in_words else drawn, WIDTH - len(_MORE)) + _MORE
-            )
+            if in_words := describe_drawn_options(scenario):
+                drawn = f"drawn: {in_words}"
+            drawn = truncate(drawn, WIDTH - len(_MORE)) + _MORE
         yield drawn
     yield from run_summary.description_lines(run)
     if lines := [*timeline(run).lines()]:

@@ -25,6 +25,7 @@ from fractions import Fraction
 from itertools import cycle
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from splitbrain._runtime.introspection.none_analysis import is_bundled
 from splitbrain._runtime.slow_run_notice import slow_run_notice
 from splitbrain._runtime.watchdog import TimeUp, call_with_timeout
 from splitbrain.scenarios.auto.generator import AutoNemesis
@@ -118,7 +119,7 @@ class _Search:
         self._options = options_of(scenario)
         self._class = scenario.kinds.classes[0]
         # A class of ours supports every option, so it gets no offer, and is worth no rerun.
-        self._is_ours = bool(scenario.mistake) or self._class.__module__.startswith("splitbrain.")
+        self._is_ours = bool(scenario.mistake) or is_bundled(self._class)
         self._reruns = _Reruns(scenario, limit_s)
         self._completed = Counter[_Completed]()
         self._failing: dict[str, list[_FailingSeed]] = {}

@@ -66,7 +66,8 @@ class Sample:
     def likelihood(self, hypothesis: _Hypothesis) -> Fraction:
         """Return the chance of these outcomes, if every rate is equally likely."""
         likelihood = Fraction(1)
-        for causes in (1, 2) if hypothesis.is_either else (1,):
+        max_causes = 2 if hypothesis.is_either else 1
+        for causes in range(1, max_causes + 1):
             failures, passes = self.outcomes(hypothesis, causes)
             likelihood /= (failures + passes + 1) * comb(failures + passes, failures)
         return likelihood
@@ -78,7 +79,7 @@ class Sample:
 
 
 class OptionEvidence:
-    """What the runs so far say about one failure.
+    """The evidence that the runs so far give about one failure.
 
     Args:
         prior_odds: For each option, the odds that a failure needs it.

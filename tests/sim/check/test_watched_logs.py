@@ -7,8 +7,8 @@ from random import Random
 import pytest
 
 from splitbrain.protocols.api import Log
-from splitbrain.scenarios.runs.unchecked_logs import restart_notes
-from splitbrain.sim.check.watched_logs import Reading, check_logs
+from splitbrain.sim.check.result import notes_in_facts
+from splitbrain.sim.check.watched_logs import LOSS_IN_RESTART, Reading, check_logs
 from splitbrain.sim.programs.command.watch import LogEntry
 
 A, B, C = LogEntry(1, "cmd1x"), LogEntry(1, "cmd2x"), LogEntry(2, "cmd3x")
@@ -179,6 +179,6 @@ def test_committed_entries_that_vanish_in_a_restart_get_a_note(after_restart, is
     before = [reading(1, "n1", [A, B], commit=2, leads=True), reading(2, "n2", [A, B, uncommitted])]
     result = check_logs([*before, boot._replace(is_after_boot=True), *later], has_commit=True)
     assert result == "ok"
-    notes = list(restart_notes([result]))
+    notes = notes_in_facts([result], LOSS_IN_RESTART)
     assert len(notes) == is_noted
     assert all("n2 had the committed entry 2" in note for note in notes)

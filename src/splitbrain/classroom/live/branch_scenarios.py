@@ -1,4 +1,4 @@
-"""Pins a scenario for a live session, and edits it so that a click is judged like a line in a file.
+"""Pins a scenario for a live session, and edits it so that a click counts like a line in a file.
 
 Suppose that a file has three Raft servers and ``checks: auto``, and that the teacher crashes two of
 them. With those crashes in the file, ``auto`` would not demand a leader, so it must not demand one

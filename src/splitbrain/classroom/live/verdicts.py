@@ -35,7 +35,7 @@ class _AbandonedError(Exception):
 
 @dataclass(frozen=True, slots=True)
 class LiveVerdict:
-    """What is known about the verdict of a live run that has ended.
+    """The verdict of a live run that has ended, as far as it is known.
 
     Attributes:
         run: The live run, checked without any experiment.

@@ -93,9 +93,8 @@ class EffectWriter:
     def describe_step(self) -> Iterator[Effect]:
         """Yield the effects of a message, a timer, an operation or a start."""
         step = self._step
-        if (
-            is_idle(step.event) and step.node not in self._candidates.hidden
-        ):  # a program has unseen state
+        has_unseen_state = step.node in self._candidates.hidden  # as a program does
+        if is_idle(step.event) and not has_unseen_state:
             yield Effect("outcome", ("no effect",))
 
         changes = self._shown_changes()

@@ -91,10 +91,11 @@ def describe_stopped_timers(
         stop = timer.stop
         if stop is None or stop["id"] > candidates.end or not _is_up(timer.node, candidates):
             continue
-        if (timer.node, type_name(payload(timer.value))) in running:
+        timer_class = type_name(payload(timer.value))
+        if (timer.node, timer_class) in running:
             continue
         is_of_subject = _is_of_subject(timer, candidates)
-        if type_name(payload(timer.value)) in classes and not is_of_subject:
+        if timer_class in classes and not is_of_subject:
             continue
         if stop["kind"] == "crash":
             if _is_needed(stop, candidates):

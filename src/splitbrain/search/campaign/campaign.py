@@ -25,6 +25,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 from uuid import uuid4
 
+from splitbrain._runtime import shell
 from splitbrain.scenarios.model import AUTO
 from splitbrain.search.campaign.auto_nemesis import with_pilot
 from splitbrain.search.campaign.definition import Campaign, digest_of
@@ -80,7 +81,7 @@ def plan_campaign(
     validate_coverage_conditions(scenario)
     runtimes = choose_runtimes(scenario, seed_s)
     changes = [*changes, *(format_assignment(*one) for one in runtimes.items())]
-    words = [name, *(word for change in changes for word in ("--set", change))]
+    words = [name, *shell.set_options(changes)]
     return Campaign(scenario_of(scenario, runtimes), tuple(words), metrics)
 
 

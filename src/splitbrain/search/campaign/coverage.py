@@ -23,6 +23,7 @@ from functools import cache, lru_cache
 from math import ceil
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from splitbrain._runtime.introspection.none_analysis import is_bundled
 from splitbrain.protocols.clients.session_client import SessionClient
 from splitbrain.protocols.spec import Spec, spec_of
 from splitbrain.sim.faults import faults as f
@@ -269,7 +270,7 @@ def own_handlers(cluster: Cluster) -> list[str]:
     names = {
         _handler_name(one.cls, one.event_type)
         for one in _declared_handlers(cluster)
-        if not (_is_bundled(one.method) and _is_bundled(one.event_type))
+        if not (is_bundled(one.method) and is_bundled(one.event_type))
     }
     return sorted(names)
 
@@ -290,10 +291,6 @@ def _declared_handlers(cluster: Cluster) -> list[_Handler]:
         if table != "operations" or spec in outer_specs  # nested processes receive no operations
         for event_type, method in getattr(spec, table).items()
     ]
-
-
-def _is_bundled(definition: object) -> bool:
-    return str(getattr(definition, "__module__", "")).startswith("splitbrain.")
 
 
 def _handler_name(cls: type, event_type: type) -> str:

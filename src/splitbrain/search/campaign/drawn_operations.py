@@ -127,7 +127,7 @@ def switch_off_notes(scenario: Scenario, control: Mapping[str, bool]) -> Iterato
     for option in options_of(scenario):
         if option.operation in refused:
             settings = (format_assignment(path, value) for path, value in option.off.items())
-            flags = shell.join(word for setting in settings for word in ("--set", setting))
+            flags = shell.join(shell.set_options(settings))
             cls = scenario.right.classes[0].__name__
             yield f"if {cls} does not support {option.words}, fuzz it with {flags}"
 

@@ -1,4 +1,4 @@
-"""Tells the author of a subclass what a campaign of ``checks: auto`` did not vary.
+"""Lists the settings that a subclass's campaign of ``checks: auto`` did not vary.
 
 Suppose that a subclass of the Raft server loses its sessions in a snapshot. A file with
 ``nemesis: auto`` and ``checks: auto`` passes it, because all of its seeds have the default options,
@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime import shell
-from splitbrain._runtime.text import join_with_and, pluralize
+from splitbrain._runtime.text import join_with_and, join_with_or, pluralize
 from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.class_scenarios import fuzzing_scenario_of
 from splitbrain.scenarios.model import has_auto
@@ -60,9 +60,7 @@ def unvaried_settings(scenario: Scenario, summary: Mapping[str, Any]) -> dict[st
     if spec_of(cls).durable and not may_delay_writes and faults.isdisjoint(_DISK_FAULTS):
         found["disks"] = "perfect disks"
     if uncalled := [name for name in operations_of(cls) if name not in handled]:
-        *others, last = uncalled
-        names = f"{', '.join(others)} or {last}" if others else last
-        found["operations"] = f"no call of {names}"
+        found["operations"] = f"no call of {join_with_or(uncalled)}"
     return found
 
 

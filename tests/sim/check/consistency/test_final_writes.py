@@ -7,7 +7,8 @@ import pytest
 
 from splitbrain.sim.check.consistency import check_consistency
 from splitbrain.sim.check.consistency.final_writes import Conditions
-from splitbrain.sim.check.consistency_models import overwrite_notes
+from splitbrain.sim.check.consistency_models import OVERWRITE_NOTE
+from splitbrain.sim.check.result import notes_in_facts
 from splitbrain.sim.history import Operation
 
 WITHIN = 100
@@ -27,7 +28,7 @@ def outcome(updates, final, model="kv", **options):
     result = results["eventual"]
     if result.verdict == "violated":
         return result.rule
-    return "note" if overwrite_notes([result]) else result.verdict
+    return "note" if notes_in_facts([result], OVERWRITE_NOTE) else result.verdict
 
 
 @pytest.mark.parametrize(

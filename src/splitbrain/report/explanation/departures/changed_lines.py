@@ -89,7 +89,9 @@ def changed_statement(step: RecordedStep, override: Method, expected: Behaviour)
     if not suspects:
         return _definition(override.function)
     first = min(unexpected, default=len(tracer.lines))
-    return suspects[max(suspects, key=lambda one: (one <= first, suspects[one].is_decision, one))]
+    earlier = [index for index in suspects if index <= first] or [*suspects]
+    decisions = [index for index in earlier if suspects[index].is_decision]
+    return suspects[max(decisions or earlier)]
 
 
 def _own_event_types(subclass: Subclass) -> set[type]:
@@ -195,8 +197,10 @@ def _definition(function: FunctionType) -> Statement:
 def _statements_by_line(function: FunctionType) -> dict[int, Statement]:
     """Return the statements that say something, by each of their lines."""
     definition = _parse(function)
+    if definition is None:
+        return {}
     found: dict[int, Statement] = {}
-    for node in _statements_in(definition) if definition else ():
+    for node in _statements_in(definition):
         match node:
             case ast.If(test=last) | ast.While(test=last):
                 keyword = "if" if isinstance(node, ast.If) else "while"

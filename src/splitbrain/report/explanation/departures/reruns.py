@@ -1,4 +1,4 @@
-"""Repeats a failed run with a takeover, and tells whether that prevents the failure."""
+"""Repeats a failed run with a takeover, to find out whether that prevents the failure."""
 
 from __future__ import annotations
 

@@ -166,9 +166,8 @@ class _Search:
             if len(steps_by_override) > 1:
                 # Undoing a harmless change this early may avoid another bug by chance. It cannot
                 # end a stall that has already begun.
-                starts.insert(
-                    0, self._since(steps, self._calm_us + self._compared_us // PATIENCE)[0]
-                )
+                stalled_us = self._calm_us + self._compared_us // PATIENCE
+                starts.insert(0, self._since(steps, stalled_us)[0])
             takeovers = (Takeover(step.position, override, override) for step in starts)
             if all(map(self._reruns.is_in_time, takeovers)):
                 return _finding(onset, override, is_cause=True, is_persistent=True)

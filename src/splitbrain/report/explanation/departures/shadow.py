@@ -52,7 +52,7 @@ class Position(NamedTuple):
 
 
 class Behaviour(NamedTuple):
-    """What a step left in the bundled class's fields, and its effects without the idle ones."""
+    """The bundled class's fields after a step, and the step's effects without the idle ones."""
 
     fields: dict[str, Any]
     effects: list[Effect]
@@ -107,7 +107,7 @@ class RecordedStep:
 
     @cached_property
     def bundled(self) -> Behaviour | None:
-        """What the bundled class would have done."""
+        """The behaviour that the bundled class would have had in this step."""
         return self.without(None)
 
     def without(self, method: Method | None) -> Behaviour | None:
