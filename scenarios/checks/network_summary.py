@@ -29,7 +29,9 @@ if TYPE_CHECKING:
     from splitbrain.sim.topology.topology import Topology
 
 MAX_NODES_WITH_OWN_LINKS = 200  # each pair is examined
-TYPICAL, SLOW = 0.5, 0.95  # quantiles of a delay
+# Quantiles of a delay.
+TYPICAL = 0.5
+SLOW = 0.95
 MAX_DRIFT_PPM = 100_000
 """The largest `total_drift_ppm` that `recovers` and the derived time bounds allow for."""
 _SAMPLES = 200
@@ -99,7 +101,8 @@ class NetworkSummary:
     def pace(self) -> Pace:
         """The usual delay of a message that a request needs, and the highest loss that lasts."""
         scenario = self.scenario
-        delay_us, delivered = 0, 1.0
+        delay_us = 0
+        delivered = 1.0
         for link in filter(None, self.service_links):
             reordering_us = _usual_us(link.reorder_extra or link.latency) if link.reorder else 0
             delay_us = max(delay_us, _usual_us(link.latency) + reordering_us)

@@ -151,7 +151,8 @@ def why_not_workable_when_slowed(timers: Mapping[NodeId, Timers], run: RunResult
 
     Raft is meant to tolerate a slow minority, so the votes must be too late for every candidate.
     """
-    scenario, voters = run.scenario, [*timers]
+    scenario = run.scenario
+    voters = [*timers]
     lasting = [record for record in run.fault_records if _slows_for_good(record)]
     if len(voters) < 2 or not (lasting or scenario.disk_sync):
         return
@@ -203,7 +204,8 @@ def _times_to_majority_us(
 
 def _added_us(record: FaultRecord, candidate: NodeId, voter: NodeId) -> int:
     """Return by how much a fault typically delays a request for a vote and its answer."""
-    fault, usage = record.fault, record.usage
+    fault = record.fault
+    usage = record.usage
     if isinstance(fault, f.Disk):
         return fault.delay_us * sum(node in usage.targets for node in (candidate, voter))
     assert isinstance(fault, f.Link)

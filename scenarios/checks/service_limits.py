@@ -35,7 +35,7 @@ _MIN_ELECTION_CHANCE = 0.05  # that no message of a bare majority's pre-vote and
 _PINNED = "a pinned client cannot look for another server"
 _DEPOSED_LEADER = (
     "with `max_uncommitted` and without `check_quorum`, a deposed leader may tell its clients to "
-    "wait for ever"
+    "wait indefinitely"
 )
 
 
@@ -166,7 +166,8 @@ def why_luck_decides(run: RunResult, damage: Damage, core: Collection[NodeId]) -
     A control cannot settle these cases, because each of its seeds may elect a luckier leader.
     """
     assert run.scenario.traffic is not None
-    traffic, nodes = run.scenario.traffic, run.scenario.nodes
+    traffic = run.scenario.traffic
+    nodes = run.scenario.nodes
     outsiders = [node for node in nodes if node not in core and node not in damage.stopped]
     # An outsider may be the leader, and out of reach of the server that should forward to it.
     if traffic.pinned and any(damage.reaches(node, own) for node in outsiders for own in core):
