@@ -331,6 +331,7 @@ class SweepRunner:
             faults=plan.faults,
             fault_nouns=plan.fault_nouns,
             link=plan.link,
+            settings=plan.settings,
         )
         complete = len(rows) == len(plan)
         totals = Tally(rows).to_json(stopped_early=not complete)

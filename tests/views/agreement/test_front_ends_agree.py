@@ -13,7 +13,6 @@ import pytest
 from splitbrain.search.crash_map import _fate
 from splitbrain.sim.check.commit_records import Transaction
 from splitbrain.views.plots.in_doubt import doubt_intervals, transaction_outcomes
-from splitbrain.views.plots.rumor_spread import _spreads
 from splitbrain.views.plots.suspicion_data import suspicion_intervals
 from tests.oracles import commit_runs as commit
 from tests.oracles import detector_runs as detectors
@@ -392,7 +391,7 @@ def test_timeline_agrees_on_arrivals(rumors):
 
 def test_plot_agrees_on_arrivals(rumors):
     def reported(shown):
-        return [time for spread in _spreads(shown).values() for time in spread.times]
+        return [one.at_us for rumor in shown.facts.rumors for one in rumor.arrivals]
 
     assert_agreement(rumors, "not_undone", arrival_times, "plot", reported)
 

@@ -12,7 +12,6 @@ from splitbrain.report.run_timeline.values import distinct_names, revive
 from splitbrain.sim.check.run_facts import RunFacts
 from splitbrain.views.plots import view
 from splitbrain.views.plots.in_doubt import doubt_intervals
-from splitbrain.views.plots.rumor_spread import _spreads
 from splitbrain.views.plots.story import Story
 from splitbrain.views.viewer.page_data import page_data
 from splitbrain.views.viewer.run_loading import source_of
@@ -128,7 +127,7 @@ def test_unhashable_id_does_not_erase_other_observations():
 
 def test_rumors_that_are_maps_keep_their_own_curves_and_names():
     run = run_emitting((10, "n1", Learned(sb.Map({"x": 1}))), (20, "n2", Learned(sb.Map({"x": 2}))))
-    assert list(_spreads(view(run))) == ['{"x": 1}', '{"x": 2}']
+    assert [one.name for one in view(run).facts.rumors] == ['{"x": 1}', '{"x": 2}']
     assert lanes(run, "rumor") == {"n1": [[10, 100, '{"x": 1}']], "n2": [[20, 100, '{"x": 2}']]}
     assert texts(stored_timeline(stored_record(run), None)) == texts(run.timeline)
 

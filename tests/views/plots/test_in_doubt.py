@@ -70,7 +70,7 @@ def test_plot_shows_the_coordinator_and_each_outcome(run: RunResult) -> None:
     assert axes.get_yticklabels()[3].get_text() == "n4 (coordinator)"
     labels = {(text.get_text(), text.xy[0]) for text in axes.texts}
     assert {("a committed", 15), ("b aborted", 9), ("c split", 20), ("d undecided", 3)} <= labels
-    marks = {line.get_label(): list(line.get_ydata()) for line in axes.lines}
+    marks = {line.get_label(): [*map(round, line.get_ydata())] for line in axes.lines}
     assert marks == {"commit": [1, 1], "abort": [1, 2]}
 
 
@@ -82,8 +82,8 @@ def test_no_vote_is_marked_as_an_abort_when_it_is_cast(run: RunResult) -> None:
         TraceObservation(9_000_000, "n2", "Decided", {"tx": "a", "commit": False}),
     )
     axes = sb.figure(replace(view(run), observations=seen), "in-doubt").axes[0]
-    marks = {line.get_label(): line.get_xydata().tolist() for line in axes.lines}
-    assert ("a aborted", 3) in {(text.get_text(), text.xy[0]) for text in axes.texts}
+    marks = {line.get_label(): line.get_xydata().round().tolist() for line in axes.lines}
+    assert ("a aborted: n3 voted no", 3) in {(text.get_text(), text.xy[0]) for text in axes.texts}
     assert marks == {"votes no": [[3, 2]], "abort": [[9, 1], [3, 2]]}
 
 
@@ -94,8 +94,8 @@ def test_label_that_does_not_fit_at_its_transaction_is_dropped(run: RunResult) -
         seen += [TraceObservation(ms * 1000, "n1", "Began", {"tx": tx})]
         seen += [TraceObservation(ms * 1000, "n1", "Decided", {"tx": tx, "commit": commit})]
     axes = sb.figure(replace(view(run), observations=tuple(seen)), "in-doubt").axes[0]
-    labels = {text.get_text(): text.xy[0] for text in axes.texts if text.get_text()[1:2] == " "}
-    assert labels == {"b committed": 2.1, "d aborted": 12}
+    labels = {text.get_text(): text.xy[0] for text in axes.texts if text.get_text().endswith("ed")}
+    assert labels == {"a aborted": 2, "b committed": 2.1, "d aborted": 12}
 
 
 @sb.observation
@@ -121,11 +121,29 @@ def test_label_of_a_split_ends_where_that_of_the_violation_begins() -> None:
     assert (sides["T2 split"], sides["violated"]) == ("right", "left")
 
 
-def test_a_default_plot_labels_an_abort_where_the_coordinator_decides_it(run: RunResult) -> None:
+def test_the_plot_labels_an_abort_where_the_coordinator_decides_it(run: RunResult) -> None:
     seen = (
         TraceObservation(1_000_000, "n1", "Began", {"tx": "a"}),
         TraceObservation(3_000_000, "n3", "Voted", {"tx": "a", "yes": False}),
         TraceObservation(5_000_000, "n1", "Decided", {"tx": "a", "commit": False}),
     )
-    (outcome,) = transaction_outcomes(replace(view(run), observations=seen, is_fitted=True))
+    (outcome,) = transaction_outcomes(replace(view(run), observations=seen))
     assert (outcome.outcome, outcome.outcome_us) == ("aborted", 5_000_000)
+
+
+@pytest.mark.parametrize(
+    ("changes", "cause"),
+    [
+        ({"faults": [{"at": "0s", "crash": "n3"}]}, ("missing", "n3")),
+        ({"faults": [{"at": "0s", "crash": ["n2", "n3"]}]}, ("missing", "n2, n3")),
+        ({"faults": [{"at": "1015ms", "for": "1s", "crash": "n1"}]}, ("crash", "n1")),
+        ({"workload.0.with.add": {"n2/a": 1, "n3/b": -1}}, ("no", "n3")),
+        ({}, ("", "")),
+    ],
+)
+def test_an_abort_has_its_cause(changes, cause) -> None:
+    transfer = {"invoke": "Transact", "with": {"add": {"n2/a": 1, "n3/b": 1}}}
+    workload = [{"at": "1s", "node": "n1", **transfer}]
+    scenario = {"protocol": "2pc", "link": "10ms", "duration": "4s", "workload": workload}
+    (outcome,) = transaction_outcomes(view(sb.run(scenario, **changes)))
+    assert (outcome.cause, outcome.cause_node) == cause

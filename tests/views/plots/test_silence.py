@@ -43,9 +43,9 @@ def test_each_suspicion_begins_where_the_silence_meets_its_detectors_timeout():
     (begins,) = (line for line in silence.lines if line.get_marker() == "X")
     expected = []
     for name, (at, _) in zip(
-        ("phi", "quick"), sorted(map(tuple, begins.get_xydata())), strict=True
+        ("“phi”: φ reaches 8", "“quick”"), sorted(map(tuple, begins.get_xydata())), strict=True
     ):
-        timeouts = line_named(silence, f"timeout of “{name}”").get_xydata()
+        timeouts = line_named(silence, f"timeout of {name}").get_xydata()
         expected.append([seconds for since, seconds in timeouts if since < at][-1])
     assert sorted(begins.get_ydata()) == pytest.approx(expected)
     assert {label.partition(":")[0] for label in row_labels(rows)} == {"quick", "phi"}

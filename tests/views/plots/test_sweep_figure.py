@@ -1,6 +1,8 @@
 """Tests for the axes, offsets and note of the sweep plot."""
 
+import math
 from itertools import product
+from random import Random
 
 import pytest
 
@@ -8,7 +10,6 @@ import splitbrain as sb
 from splitbrain._api.plots import plan_plot
 from splitbrain.search.campaign.sweep_table import points
 from splitbrain.views.plots.campaign_and_sweep_results import ManyRuns
-from splitbrain.views.plots.canvas import Canvas
 from splitbrain.views.plots.plot_filters import Choice
 from splitbrain.views.plots.setting_names import setting_words
 from splitbrain.views.plots.style import plot_style
@@ -48,7 +49,7 @@ def note(figure):
         ([10, 2, 4], [2, 0, 0.5], ""),
         ([0, "10%", "40%"], [0, 0.5, 2], ""),
         (["1kB", "10kB", "1MB"], [0, 2 / 3, 2], "log scale"),
-        ([0, "100%", "1%"], [0, 2, 1], "not to scale"),
+        ([0, "100%", "1%"], [0, 2, 0.02], ""),
         (["unbounded", 200, 10], [0, 1, 2], ""),
         ([True, False], [0, 1], ""),
         ([None, {"a": 1}, [2]], [0, 1, 2], ""),
@@ -80,22 +81,39 @@ def test_a_negative_sample_keeps_the_whole_interval():
     assert drawn(-1, 9).axes[0].get_ylim()[0] < 4 - 12.7 * 5  # t = 12.7 for two samples
 
 
-@pytest.mark.parametrize(
-    ("values", "scale"),
-    [
-        ([4, 8, 16], "log scale"),
-        (["1s", "3s", "10s"], "log scale"),
-        ([4, 8], ""),
-        ([3, 5, 7], ""),
-        ([100, 101, 102], ""),
-        ([1.5, 2, 2.5, 3, 4], ""),
-        ([0, 1, 2, 4], ""),
-    ],
-)
-def test_a_geometric_series_gets_a_logarithmic_axis_only_in_an_image(values, scale):
-    assert x_positions(values)[1] == scale
-    with Canvas(is_returned=True).applied():
-        assert x_positions(values)[1] == ""
+def drawn_against(values, result):
+    rows = [
+        {"job": job, "settings": {"x": x}, "verdict": "ok", "metrics": {"y": result(x)}}
+        for job, x in enumerate(values)
+    ]
+    sweep = ManyRuns("sweep", "x", "", (1,), tuple(rows), (("x", tuple(values)),))
+    with plot_style():
+        return sweep_figure(sweep, points(sweep, rows, ["y"]), ["y"]).axes[0]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", range(20))
+def test_a_proportional_result_is_a_straight_line(seed):
+    random = Random(seed)
+    candidates = [0, 1, 2, 3, 4, 5, 8, 10, 16, 30, 64, 100, 101, 1000, 10_000]
+    values = [1, 2, 4, 8] if seed == 0 else random.sample(candidates, random.randint(3, 6))
+    axes = drawn_against(values, lambda x: 3 * x)
+    pixels = sorted(axes.transData.transform(axes.containers[0].lines[0].get_xydata()).tolist())
+    (left, bottom), (right, top) = pixels[0], pixels[-1]
+    on_the_line = [bottom + (top - bottom) * (x - left) / (right - left) for x, _ in pixels]
+    assert [y for _, y in pixels] == pytest.approx(on_the_line)
+
+
+@pytest.mark.slow
+def test_a_logarithmic_result_keeps_a_linear_y_axis():
+    axes = drawn_against([10, 100, 1000, 10_000], math.log)
+    assert (axes.get_xlabel(), axes.get_yscale()) == ("x (log scale)", "linear")
+
+
+@pytest.mark.slow
+def test_a_value_next_to_another_keeps_only_its_tick():
+    axes = drawn_against([0, 1, 50, 100], float)
+    assert [label.get_text() for label in axes.get_xticklabels()] == ["0", "", "50", "100"]
 
 
 @pytest.mark.parametrize(
@@ -144,11 +162,3 @@ def test_an_interval_of_samples_that_are_not_negative_is_cut_off_at_zero():
     assert figure.axes[0].dataLim.y0 == 0
     assert "intervals are cut off at 0" in note(figure)
     assert "cut off" not in note(drawn(100, 101))
-
-
-@pytest.mark.slow
-def test_the_footer_names_the_settings_of_the_link_that_do_not_vary(tmp_path):
-    scenario = {"protocol": "gossip", "duration": "3s", "link": {"latency": "5ms", "loss": "10%"}}
-    sweep = sb.sweep(scenario, {"link.latency": ["1ms", "9ms"]}, seeds=1, out=tmp_path / "sweep")
-    for source in (sweep, tmp_path / "sweep"):
-        assert "link: loss 10%" in image_axes(source).figure.get_supxlabel().splitlines()

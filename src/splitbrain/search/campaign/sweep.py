@@ -24,8 +24,14 @@ from splitbrain.scenarios.model import AUTO, ENDS_EARLY
 from splitbrain.scenarios.reading.data_files import inline_data_files
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.reading.graphs import names_graph
-from splitbrain.scenarios.reading.overrides import format_setting, format_settings, with_overrides
+from splitbrain.scenarios.reading.overrides import format_settings, with_overrides
 from splitbrain.scenarios.runs.code_digest import code_digest, modules_named
+from splitbrain.scenarios.setting_summary import (
+    Setting,
+    describe_section,
+    describe_settings,
+    list_settings,
+)
 from splitbrain.search.campaign.caveat_fields import CAVEAT_FIELDS
 from splitbrain.search.campaign.errors import CampaignError as CampaignError
 from splitbrain.search.campaign.errors import check_empty as check_empty
@@ -35,7 +41,6 @@ from splitbrain.search.campaign.stored_inputs import StoredInputs
 from splitbrain.sim.campaign.pools import InlinePool, Pool, ProcessPool
 from splitbrain.sim.campaign.result_store import Row
 from splitbrain.sim.faults.describe import describe
-from splitbrain.sim.links.links import link_mapping
 from splitbrain.sim.units import format_duration
 
 if TYPE_CHECKING:
@@ -89,7 +94,8 @@ class Sweep:
     """A parameter sweep: the scenario as plain data, the settings to vary, and the seeds.
 
     ``faults`` describes the faults of its runs, for reports. For plots, ``fault_nouns`` has the
-    noun of each entry of the scenario's ``faults``, and ``link`` describes its unvaried ``link``.
+    noun of each entry of the scenario's ``faults``, ``settings`` describes the settings that all
+    runs share, and ``link`` those of the link among them.
     """
 
     name: str
@@ -101,6 +107,7 @@ class Sweep:
     faults: tuple[str, ...] = ()
     fault_nouns: tuple[str, ...] = ()
     link: str = ""
+    settings: str = ""
 
     def jobs(self) -> Iterator[Job]:
         """Iterate over all combinations of settings and seeds. Later settings vary faster."""
@@ -212,6 +219,7 @@ def sweep_of(
     _check(sweep)
     points: dict[str, Scenario] = {}
     descriptions = []
+    shared: list[Setting] | None = None
     needs_common_duration = scenario.completion is not None or "checks" in dict(vary)
     jobs_of_first_seed = map(sweep.job, range(0, len(sweep), len(chosen)))
     for n_loaded, job in enumerate(jobs_of_first_seed):
@@ -222,27 +230,26 @@ def sweep_of(
             points[format_settings(job.settings)] = point
         # A pilot runs the user's code, so it is left to the workers.
         drawn = (point.for_seed(seed) for seed in chosen) if point.nemesis != AUTO else [point]
-        descriptions += list(dict.fromkeys(map(_describe_faults, drawn)))
+        faults: dict[tuple[str, ...], None] = {}
+        for one in drawn:
+            faults[_describe_faults(one)] = None
+            own = list_settings(one.raw)
+            shared = own if shared is None else _intersect(shared, own)
+        descriptions += list(faults)
     if points:
         sweep = _with_common_duration(sweep, points)
     return replace(
         sweep,
         faults=_common_faults(descriptions),
         fault_nouns=_fault_nouns(scenario),
-        link=_describe_link(scenario.written.get("link"), [path for path, _ in vary]),
+        link=describe_section(shared or (), "link"),
+        settings=describe_settings(shared or ()),
     )
 
 
-def _describe_link(link: object, varied: Sequence[str]) -> str:
-    """List the settings of ``link`` that all runs share. Its loss may explain more than a fault."""
-    if "link" in varied:
-        return ""
-    varied_keys = {path.split(".")[1] for path in varied if path.startswith("link.")}
-    return ", ".join(
-        f"{key} {format_setting(value)}"
-        for key, value in link_mapping(link).items()
-        if key not in varied_keys
-    )
+def _intersect(settings: Sequence[Setting], others: Sequence[Setting]) -> list[Setting]:
+    kept = set(others)
+    return [one for one in settings if one in kept]
 
 
 def _fault_nouns(scenario: Scenario) -> tuple[str, ...]:

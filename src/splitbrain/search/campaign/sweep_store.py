@@ -95,6 +95,7 @@ class Store(Rows):
             "faults": sweep.faults,
             "fault_nouns": sweep.fault_nouns,
             "link": sweep.link,
+            "settings": sweep.settings,
             "digest": sweep.digest,
             "version": __version__,
         }

@@ -30,6 +30,7 @@ class ManyRuns:
         faults: Descriptions of a sweep's faults. Earlier releases did not store them.
         fault_nouns: The noun of each fault that the scenario lists, such as ``crash``, if stored.
         link: The settings of the scenario's ``link`` that a sweep does not vary, if stored.
+        settings: All settings that a sweep's runs share, if stored.
     """
 
     what: str
@@ -42,6 +43,7 @@ class ManyRuns:
     faults: tuple[str, ...] = ()
     fault_nouns: tuple[str, ...] = ()
     link: str = ""
+    settings: str = ""
 
 
 def is_multi_run_folder(path: Path) -> bool:
@@ -88,6 +90,7 @@ def _sweep(path: Path) -> ManyRuns:
         faults=tuple(map(str, header.get("faults", ()))),
         fault_nouns=tuple(map(str, header.get("fault_nouns", ()))),
         link=str(header.get("link", "")),
+        settings=str(header.get("settings", "")),
     )
 
 

@@ -5,8 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from itertools import pairwise
 from math import ceil, floor, log10
-from typing import TYPE_CHECKING, Any
+from statistics import median
+from typing import TYPE_CHECKING, Any, NamedTuple
 
+from splitbrain.report.run_timeline.facts import group_by
 from splitbrain.sim.check.availability import ClientOperation, Unavailability
 from splitbrain.sim.units import format_duration
 from splitbrain.views.plots.canvas import paper
@@ -21,6 +23,7 @@ from splitbrain.views.plots.style import (
     label_log_axis,
     legend_above,
     seconds,
+    shorten_label,
     time_figure,
 )
 from splitbrain.views.plots.swimlanes import Lane, fault_panel, lanes_panel, shade
@@ -30,8 +33,7 @@ if TYPE_CHECKING:
     from matplotlib.figure import Figure
 
 
-OK, FAIL, INFO = COLOURS[0], COLOURS[1], COLOURS[3]
-FITTED_OK = COLOURS[2]
+OK, FAIL, INFO = COLOURS[2], COLOURS[1], COLOURS[3]  # blue is left to the leaders
 _OUTAGE_STYLE: Any = {
     "facecolor": "#FBE3D0",
     "edgecolor": FAIL,
@@ -39,9 +41,21 @@ _OUTAGE_STYLE: Any = {
     "linewidth": 0,
 }
 _OUTCOME_STYLES = {"ok": (OK, "."), "fail": (FAIL, "x"), "info": (INFO, "^")}
+_SLOW_OK_STYLE = ("#00452F", "+")
+_SLOW_FACTOR = 1.5
+_MIN_SAMPLES = 10
 _COLUMNS, _ROWS_PER_DECADE = 700, 24
 _BINS = 1000
 _MAX_RATE_BINS = 80  # maximum number of bins in the throughput curve
+
+
+class _Series(NamedTuple):
+    """Operations that share a marker and an entry in the legend."""
+
+    name: str
+    operations: Sequence[ClientOperation]
+    colour: str
+    marker: str
 
 
 def operations_figure(run: RunView) -> Figure:
@@ -69,9 +83,9 @@ def outcomes_panel(run: RunView) -> list[Panel]:
     return [] if run.is_fitted else lanes_panel(outcome_lanes(run, run.outages), run.span)
 
 
-def outcome_colour(run: RunView, kind: str) -> str:
-    """Return the colour of an outcome. In a default plot, blue is left to the leaders."""
-    return FITTED_OK if kind == "ok" and run.is_fitted else _OUTCOME_STYLES[kind][0]
+def outcome_colour(kind: str) -> str:
+    """Return the colour of an outcome."""
+    return _OUTCOME_STYLES[kind][0]
 
 
 def outcome_lanes(run: RunView, out: Unavailability | None = None) -> list[Lane]:
@@ -80,7 +94,7 @@ def outcome_lanes(run: RunView, out: Unavailability | None = None) -> list[Lane]
     for kind in _OUTCOME_STYLES:
         times = _completion_times(run, kind)
         if times or (kind == "ok" and run.operations):
-            spans, colour = _occupied_spans(times, run.span), outcome_colour(run, kind)
+            spans, colour = _occupied_spans(times, run.span), outcome_colour(kind)
             lanes.append(Lane(f"{OUTCOME_NAMES[kind]} ({len(times):,})", spans, colour))
     if out is not None and out.windows:
         spans = [(gap.from_us, gap.to_us) for gap in out.windows]
@@ -111,17 +125,17 @@ def _occupied_spans(times: Iterable[int], span: Span) -> list[Span]:
     return found
 
 
-def _shade_outages(axes: Axes, run: RunView, out: Unavailability) -> None:
+def _shade_outages(axes: Axes, out: Unavailability) -> None:
     from matplotlib.collections import PolyCollection
 
     edges = [(seconds(gap.from_us), seconds(gap.to_us)) for gap in out.windows]
     boxes = [[(left, 0), (left, 1), (right, 1), (right, 0)] for left, right in edges]
     bands = PolyCollection(boxes, transform=axes.get_xaxis_transform(), zorder=0.5, **_OUTAGE_STYLE)
     axes.add_collection(bands, autolim=False)
-    if run.is_fitted:  # adjacent outages would look like one, and hide the success between them
-        ends = [end for (_, end), (start, _) in pairwise(edges) if end == start]
-        gap: Any = {"color": paper(), "linewidth": 2.0, "zorder": 0.6}
-        axes.vlines(ends, 0, 1, transform=axes.get_xaxis_transform(), **gap)
+    # Adjacent outages would look like one, and hide the success between them.
+    ends = [end for (_, end), (start, _) in pairwise(edges) if end == start]
+    gap: Any = {"color": paper(), "linewidth": 2.0, "zorder": 0.6}
+    axes.vlines(ends, 0, 1, transform=axes.get_xaxis_transform(), **gap)
 
 
 def draw_latencies(axes: Axes, run: RunView, out: Unavailability, *, letters: bool = False) -> None:
@@ -130,19 +144,15 @@ def draw_latencies(axes: Axes, run: RunView, out: Unavailability, *, letters: bo
     If ``letters`` is true, the shaded fault intervals are labelled A, B, and so on.
     """
     shade(axes, run, letters=letters)
-    _shade_outages(axes, run, out)
+    _shade_outages(axes, out)
     axes.set_yscale("log")
     latencies: list[float] = []
-    for kind, (_, marker) in _OUTCOME_STYLES.items():
-        points = _downsample((o for o in run.operations if o.kind == kind), run.span)
-        if points:
+    for series in _latency_series(run):
+        if points := _downsample(series.operations, run.span):
             x, y = zip(*points, strict=True)
-            size = 2.2 if kind == "ok" else 4.5
-            label = OUTCOME_NAMES[kind]
-            if run.is_fitted:
-                size = max(size, 3.5)
-                label = f"{label} ({len(_completion_times(run, kind)):,})"
-            axes.plot(x, y, marker, color=outcome_colour(run, kind), markersize=size, label=label)
+            label = f"{series.name} ({len(series.operations):,})"
+            size = 3.5 if series.marker == "." else 4.5
+            axes.plot(x, y, series.marker, color=series.colour, markersize=size, label=label)
             latencies += y
     axes.set_ylabel("latency, ms")
     if 0 in latencies:
@@ -151,9 +161,47 @@ def draw_latencies(axes: Axes, run: RunView, out: Unavailability, *, letters: bo
         axes.margins(y=0.08)
         low, high = axes.get_ylim()
         label_log_axis(axes.yaxis, (1, 2, 5) if high < 40 * low else (1,))
-        if run.is_fitted:  # they take long to draw, and are a blur on so low a panel
-            axes.set_yticks([], minor=True)
+        axes.set_yticks([], minor=True)  # they take long to draw, and are a blur on so low a panel
     _legend(axes, shaded=bool(out.windows), above=1.05 if letters else 1.0)
+
+
+def _latency_series(run: RunView) -> list[_Series]:
+    """Group the window's operations by outcome, and set apart a type that is much slower.
+
+    On a slow disk, for example, reads and writes form two bands, which need an explanation.
+    """
+    begin, end = run.span
+    completed = [
+        one
+        for one in run.operations
+        if one.completed_us is not None and begin <= one.completed_us <= end
+    ]
+    by_outcome = group_by(completed, lambda one: str(one.kind))
+    slow_types = _slow_types(by_outcome.get("ok", ()))
+    series = []
+    for kind, (colour, marker) in _OUTCOME_STYLES.items():
+        own, name = by_outcome.get(kind, []), OUTCOME_NAMES[kind]
+        if kind != "ok" or not slow_types:
+            series.append(_Series(name, own, colour, marker))
+            continue
+        by_speed = group_by(own, lambda one: one.name in slow_types)
+        for is_slow, look in ((False, (colour, marker)), (True, _SLOW_OK_STYLE)):
+            types = ", ".join(sorted({one.name for one in by_speed[is_slow]}))
+            series.append(_Series(f"{name}: {shorten_label(types, 20)}", by_speed[is_slow], *look))
+    return series
+
+
+def _slow_types(succeeded: Sequence[ClientOperation]) -> list[str]:
+    """Return the types whose median latency is well above that of the fastest frequent one.
+
+    The result is empty unless one of them is frequent too.
+    """
+    by_type = group_by(succeeded, lambda one: one.name)
+    medians = {name: median(one.latency_us or 0 for one in own) for name, own in by_type.items()}
+    frequent = {name for name, own in by_type.items() if len(own) >= _MIN_SAMPLES}
+    fastest = min((medians[name] for name in frequent), default=0)
+    slow = [name for name, us in medians.items() if us > _SLOW_FACTOR * fastest]
+    return [] if frequent.isdisjoint(slow) else slow
 
 
 def _scale_from_zero(axes: Axes, positive: Sequence[float]) -> None:
@@ -196,7 +244,7 @@ def _draw_rates(axes: Axes, run: RunView) -> None:
         times = _completion_times(run, kind)
         if times or kind == "ok":
             x, y = _rates(times, run.span, width)
-            name, colour = OUTCOME_NAMES[kind], outcome_colour(run, kind)
+            name, colour = OUTCOME_NAMES[kind], outcome_colour(kind)
             axes.plot(x, y, drawstyle="steps-post", color=colour, linestyle=dashes, label=name)
     axes.set_ylim(bottom=0)
     axes.set_ylabel("operations/s")

@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from dataclasses import replace
+from collections.abc import Mapping
 from itertools import cycle
 from typing import TYPE_CHECKING, Any
 
@@ -18,18 +17,8 @@ if TYPE_CHECKING:
 MAX_ROWS = 9
 _COLUMNS = 12
 _AGREEING_COLUMNS = 3
-_TERM_COLOURS = (
-    "#A6CEE3",
-    "#FDBF6F",
-    "#B2DF8A",
-    "#CAB2D6",
-    "#FFED6F",
-    "#FBB4AE",
-    "#D9D9D9",
-    "#8DD3C7",
-)
-_SPARE_TERM_COLOURS = ("#CAB2D6", "#D9D9D9", "#FBB4AE", "#8DD3C7", "#E5D8BD", "#FDDAEC")
-"""For a default plot, in which blue, orange and yellow stand for the states of nodes."""
+_TERM_COLOURS = ("#CAB2D6", "#D9D9D9", "#FBB4AE", "#8DD3C7", "#E5D8BD", "#FDDAEC")
+"""These avoid blue, orange and yellow, which stand for the states of nodes."""
 _HEADER_ROWS = 2.4
 
 
@@ -43,35 +32,32 @@ def logs_panel(run: RunView) -> Panel | None:
     terms = {log[found.first_index] for log in found.after.values() if found.first_index in log}
     if run.is_fitted and not found.overwritten and len(terms) < 2:  # the table shows no conflict
         return None
-    if not run.is_fitted:
-        found = replace(found, appended=frozenset())
     losers = {node for node, _, _ in found.overwritten}
     notable = sorted(found.before, key=lambda node: node not in losers)[:MAX_ROWS]
     nodes = [node for node in found.before if node in notable]
-    palette = _SPARE_TERM_COLOURS if run.is_fitted else _TERM_COLOURS
-    return 0.2 * (len(nodes) + _HEADER_ROWS), lambda axes: _draw_logs(axes, found, nodes, palette)
+    return 0.2 * (len(nodes) + _HEADER_ROWS), lambda axes: _draw_logs(axes, found, nodes)
 
 
 def logs_note(run: RunView) -> str:
     """Explain the cells of the `logs_panel`, for the footer."""
     found = run.story.divergence
     note = "each cell of a log shows its entry's term; a red outline marks an overwritten entry"
-    if run.is_fitted and found is not None and found.appended:
+    if found is not None and found.appended:
         return f"{note}, and is dashed if the entry was appended later"
     return note
 
 
-def _draw_logs(axes: Axes, found: Divergence, nodes: list[str], palette: Sequence[str]) -> None:
+def _draw_logs(axes: Axes, found: Divergence, nodes: list[str]) -> None:
     axes.set_axis_off()
     final = "Logs at the end"
     if not found.overwritten:
-        _draw_table(axes, 0, final, found.after, found, nodes, palette)
+        _draw_table(axes, 0, final, found.after, found, nodes)
         return
     title = f"Logs at {seconds(found.at_us):.3f} s"
     if found.leader:
         title += f", when {found.leader.node} wins term {found.leader.term}"
-    _draw_table(axes, 0, title, found.before, found, nodes, palette)
-    _draw_table(axes, 0.53, final, found.after, found, nodes, palette)
+    _draw_table(axes, 0, title, found.before, found, nodes)
+    _draw_table(axes, 0.53, final, found.after, found, nodes)
 
 
 def _draw_table(
@@ -81,7 +67,6 @@ def _draw_table(
     logs: Mapping[str, LogTerms],
     found: Divergence,
     nodes: list[str],
-    palette: Sequence[str],
 ) -> None:
     """Draw one row for each log, in the half of the panel that begins at ``left``."""
     from matplotlib.patches import Rectangle
@@ -92,7 +77,7 @@ def _draw_table(
 
     both = (*found.before.values(), *found.after.values())
     terms = sorted({log[index] for log in both for index in indexes if index in log})
-    colours = dict(zip(terms, cycle(palette)))
+    colours = dict(zip(terms, cycle(_TERM_COLOURS)))
     appended = found.appended if logs is found.before else frozenset()
 
     def write(text: str, column: float, row: float, fontsize: float = 7, **look: Any) -> None:

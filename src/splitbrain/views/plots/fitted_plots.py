@@ -94,8 +94,6 @@ def fitted_suspicion_figure(run: RunView, pairs: Sequence[Pair]) -> Figure:
         notes.append("until the first heartbeat, the timeout is longer (initial grace)")
     if len({one.monitor for one in suspicions}) > 1:
         notes.append("each stripe of a row is one monitor")
-    drifting = {node for _, node, kind in run.lifecycle if kind == "clock"}
-    notes += (f"{node}'s timeouts run on its own clock" for node, _ in silences if node in drifting)
     stacked = with_faults(run, [*panels, *_listed_operations(run)], rows_at=len(panels))
     return time_figure(run, stacked, " · ".join(notes))
 

@@ -2,17 +2,16 @@
 
 from __future__ import annotations
 
-import math
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
-from splitbrain.report.number_format import duration
 from splitbrain.report.run_timeline.leaders import WITHOUT_TERMS
 from splitbrain.sim.check.elections import Leadership
-from splitbrain.views.plots.canvas import ink, paper
+from splitbrain.views.plots.canvas import ink
 from splitbrain.views.plots.client_operations import draw_latencies, outcomes_panel
 from splitbrain.views.plots.diverging_logs import logs_note, logs_panel
+from splitbrain.views.plots.election_brackets import bracket_rows, draw_brackets
 from splitbrain.views.plots.errors import PlotError
 from splitbrain.views.plots.fault_names import with_faults
 from splitbrain.views.plots.single_run_results import RunView, Span
@@ -29,6 +28,7 @@ from splitbrain.views.plots.swimlanes import (
     clip_spans,
     cut_off_intervals,
     draw_bars,
+    is_instant,
     lanes_height,
     subtract_spans,
 )
@@ -43,7 +43,7 @@ if TYPE_CHECKING:
 
 LEADER_COLOUR = COLOURS[0]
 CANDIDATE_COLOUR = COLOURS[5]
-_CHAR_WIDTH = 0.0105  # as a fraction of the axis
+_PRE_CANDIDATE_STYLE: Any = {"facecolor": "#FBE7B8", "edgecolor": CANDIDATE_COLOUR}
 _LABEL_WIDTH = 0.075  # width of a term label, as a fraction of the axis
 
 
@@ -73,8 +73,7 @@ def roles_figure(
     def draw(axes: Axes) -> None:
         _draw_leaders(axes, run, nodes, led, overlay(axes, run, nodes) if overlay else ())
 
-    rows = len(nodes) + 1 if _lost_majorities(run) else len(nodes)
-    height = lanes_height(rows) + (0.35 if run.is_fitted else 0.1)
+    height = lanes_height(len(nodes) + len(bracket_rows(run))) + 0.35
     below = latency_panels(run) if operations is None else operations
     panels = with_faults(run, [(height, draw), *below])
     more = hidden_nodes_note(run, nodes, (one.node for one in led), "never led")
@@ -97,8 +96,7 @@ def latency_panels(run: RunView) -> list[Panel]:
     out = run.outages
     if not run.operations and not out.windows:
         return []
-    height = 1.3 if run.is_fitted else 1.6
-    return [(height, lambda axes: draw_latencies(axes, run, out)), *outcomes_panel(run)]
+    return [(1.3, lambda axes: draw_latencies(axes, run, out)), *outcomes_panel(run)]
 
 
 # -- leaders ------------------------------------------------------------------------------------
@@ -132,8 +130,12 @@ def _draw_leaders(
     legend = [Patch(facecolor=LEADER_COLOUR, label="leader")]
     if run.story.candidacies:
         legend.append(Patch(facecolor=CANDIDATE_COLOUR, label="candidate"))
+    if any(_pre_candidacies(run, node) for node in nodes):
+        legend.append(Patch(label="pre-candidate", **_PRE_CANDIDATE_STYLE))
     draw_nodes(axes, run, nodes, [*legend, *more])
     for row, node in enumerate(nodes):
+        asking = Lane(node, _pre_candidacies(run, node))
+        draw_bars(axes, row, asking, run.span, zorder=1.4, **_PRE_CANDIDATE_STYLE)
         bars = [(start, end) for who, start, end in run.story.candidacies if who == node]
         # The outline keeps an election of a few milliseconds visible.
         draw_bars(
@@ -144,31 +146,14 @@ def _draw_leaders(
         draw_bars(axes, row, lane, run.span, linewidth=0.3, edgecolor="white")
         if WITHOUT_TERMS.isdisjoint(run.protocols):
             _label_terms(axes, row, node, run, own)
-    if lost := _lost_majorities(run):
-        _draw_lost_majorities(axes, run, len(nodes), lost)
+    for row, brackets in enumerate(bracket_rows(run), len(nodes)):
+        draw_brackets(axes, run, row, brackets)
 
 
-def _lost_majorities(run: RunView) -> list[Span]:
-    return clip_spans(run.details().lost_majorities, run.span) if run.is_fitted else []
-
-
-def _draw_lost_majorities(axes: Axes, run: RunView, row: int, lost: Sequence[Span]) -> None:
-    """Draw a bracket under the nodes' rows for each period, and name the longest."""
-    x = [at for start, end in lost for at in (seconds(start), seconds(end), math.nan)]
-    axes.plot(x, [row] * len(x), color=ink(), linewidth=1.0, marker="|", markersize=7)
-    axes.set_ylim(bottom=row + 0.6)
-    start, end = max(lost, key=lambda span: span[1] - span[0])
-    text = f"no majority for {duration(end - start)}" if end < run.end_us else "no majority"
-    width_us = _CHAR_WIDTH * len(text) * text_magnification(axes) * (run.end_us - run.begin_us)
-    if end - start > width_us:
-        at_us, place = (start + end) // 2, {"xytext": (0, 0), "ha": "center"}
-    elif run.end_us - end > width_us:
-        at_us, place = end, {"xytext": (4, 0), "ha": "left"}
-    else:
-        at_us, place = start, {"xytext": (-4, 0), "ha": "right"}
-    box = {"boxstyle": "square,pad=0.15", "fc": paper(), "ec": "none"}
-    look = {"fontsize": 8, "va": "center", "bbox": box, "zorder": 6}  # above a violation's line
-    annotate(axes, text, (seconds(at_us), row), **look, **place)
+def _pre_candidacies(run: RunView, node: str) -> list[Span]:
+    """Return a node's pre-votes, without the brief ones that only precede an election."""
+    own = [(start, end) for who, start, end in run.story.pre_candidacies if who == node]
+    return [span for span in clip_spans(own, run.span) if not is_instant(span, run.span)]
 
 
 def _label_terms(
@@ -179,8 +164,7 @@ def _label_terms(
     pauses = run.pauses(node)
     outages = sorted([*run.downs(node), *pauses])
     obstacles = sorted([*(one.from_us for one in tenures), *(start for start, _ in outages)])
-    cut_off = cut_off_intervals(run).get(node, ()) if run.is_fitted else ()
-    outlines = merge_spans(cut_off)
+    outlines = merge_spans(cut_off_intervals(run).get(node, ()))
     for one in tenures:
         unpaused = subtract_spans((one.from_us, one.to_us), pauses)
         # The outline of a partition would cross the label.

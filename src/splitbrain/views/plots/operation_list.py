@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.views.plots.canvas import font_scale, ink
-from splitbrain.views.plots.client_operations import FAIL, FITTED_OK, INFO
+from splitbrain.views.plots.client_operations import FAIL, INFO, OK
 from splitbrain.views.plots.listed_operations import ListedOperation
 from splitbrain.views.plots.single_run_results import RunView, Span
 from splitbrain.views.plots.style import (
@@ -22,7 +22,7 @@ from splitbrain.views.plots.swimlanes import shade
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
-_COLOURS = {"ok": FITTED_OK, "fail": FAIL, "info": INFO, "open": "#5A5A5A"}
+_COLOURS = {"ok": OK, "fail": FAIL, "info": INFO, "open": "#5A5A5A"}
 _ROW = 0.25  # inches
 _CHARS_PER_ROW = 100
 

@@ -1,23 +1,29 @@
-"""The facts that only a default plot draws, which are therefore read on demand."""
+"""The facts that only some plots draw, which are therefore read on demand."""
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from copy import copy
 from dataclasses import dataclass, field
 from functools import partial
+from itertools import takewhile
 from typing import Any, NamedTuple
 
 from splitbrain.protocols.contract import field_of
 from splitbrain.report.run_timeline.facts import format_nodes
+from splitbrain.report.run_timeline.leaders import election_facts, tenures_by_group
 from splitbrain.report.run_timeline.membership import find_configurations
 from splitbrain.report.run_timeline.record import RunRecord
 from splitbrain.report.run_timeline.values import as_data
+from splitbrain.scenarios.reading.scalar_fields import parse_clocks
 from splitbrain.sim.check.convergence import CatchUp, Difference, Disagreement
 from splitbrain.sim.check.observation_kinds import documented_kind
 from splitbrain.sim.check.stream import NodeEvent
 from splitbrain.sim.cluster import OperationRecord
+from splitbrain.sim.faults.faults import ClockDrift
+from splitbrain.sim.validation import FieldError
 from splitbrain.views.plots.listed_operations import MAX_LISTED, ListedOperation, list_operations
 from splitbrain.views.plots.majority import configured_voters, find_lost_majorities, replay_boots
 from splitbrain.views.plots.observation_labels import observation_labels
@@ -43,6 +49,25 @@ class Mark(NamedTuple):
     variant: str = ""
 
 
+class FailedCandidacy(NamedTuple):
+    """A node's candidacy in a term that nobody in its ``group`` won."""
+
+    node: str
+    term: int
+    from_us: int
+    to_us: int
+    group: int
+
+
+class Drift(NamedTuple):
+    """A period in which a node's clock gains ``ppm``. Those that overlap add up."""
+
+    node: str
+    from_us: int
+    to_us: int
+    ppm: int
+
+
 class Voters(NamedTuple):
     """The voters of a configuration in words, from when a node first committed it."""
 
@@ -66,6 +91,8 @@ class RunDetails:
         disagreements: The periods in which they differ.
         commit_points: When each commit that waited for an fsync became durable, by its step.
         lost_majorities: When no majority was up and connected, if the nodes elect a leader.
+        failed_candidacies: Those that the timeline reports as elections without a winner.
+        drifts: The drifts of the scenario's ``clocks`` and of its faults.
     """
 
     history: Sequence[ListedOperation] = ()
@@ -78,6 +105,8 @@ class RunDetails:
     disagreements: Sequence[Disagreement] = ()
     commit_points: Mapping[int, int] = field(default_factory=dict)
     lost_majorities: Sequence[tuple[int, int]] = ()
+    failed_candidacies: Sequence[FailedCandidacy] = ()
+    drifts: Sequence[Drift] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -110,7 +139,35 @@ def _read_details(record: RunRecord) -> RunDetails:
         disagreements=convergence.disagreements,
         commit_points=dict(record.untraced.commit_points),
         lost_majorities=find_lost_majorities(record) if elects_with_fixed_voters else (),
+        failed_candidacies=_read_failed_candidacies(record),
+        drifts=_read_drifts(record),
     )
+
+
+def _read_failed_candidacies(record: RunRecord) -> list[FailedCandidacy]:
+    facts = election_facts(record, tenures_by_group(record), is_detailed=False)
+    failed = []
+    # The refused votes come last, and reading them would search the trace.
+    for fact in takewhile(lambda fact: fact.kind == "election" and fact.is_period, facts):
+        (node,) = fact.nodes
+        to_us = record.end_us if fact.until_us is None else fact.until_us
+        failed.append(FailedCandidacy(node, fact.data, fact.at_us, to_us, record.group_of[node]))
+    return failed
+
+
+def _read_drifts(record: RunRecord) -> list[Drift]:
+    never_us = record.end_us + 1
+    drifts = []
+    with suppress(FieldError):  # a stored trace may be another program's
+        for node, (_, ppm) in parse_clocks(record.scenario.get("clocks") or {}, None).items():
+            drifts.append(Drift(node, 0, never_us, ppm))
+    for one in record.faults:
+        if isinstance(one.fault, ClockDrift):
+            to_us = never_us if one.ended_us is None else one.ended_us
+            drifts += (
+                Drift(node, one.began_us, to_us, one.fault.ppm) for node in one.usage.targets
+            )
+    return [one for one in drifts if one.ppm]
 
 
 def _read_voters(record: RunRecord) -> list[Voters]:

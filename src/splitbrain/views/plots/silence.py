@@ -74,8 +74,11 @@ class Silences:
     timeouts: dict[str, list[Timeout]] = field(default_factory=dict)
     events: list[Event] = field(default_factory=list)
 
-    def add(self, event: Event, deadlines: Sequence[_Deadline]) -> None:
-        """Note a step of the monitor that sets or cancels deadlines for the target."""
+    def add(self, event: Event, deadlines: Sequence[_Deadline], clock_rate: float) -> None:
+        """Note a step of the monitor that sets or cancels deadlines for the target.
+
+        A timer runs on the monitor's clock, so a fast clock shortens the timeout.
+        """
         now, kind = event["t"], event["kind"]
         effects = [one.effect for one in deadlines]
         self.events.append({"t": now, "node": event["node"], "kind": kind, "effects": effects})
@@ -83,7 +86,7 @@ class Silences:
         if kind != "timer" or not self.heard_us:
             self.heard_us.append(now)
         for one in deadlines:
-            length_us = now + one.effect.get("after", math.nan) - self.heard_us[-1]
+            length_us = now + one.effect.get("after", math.nan) / clock_rate - self.heard_us[-1]
             self.timeouts.setdefault(one.detector, []).append(Timeout(now, length_us))
 
 
@@ -147,8 +150,15 @@ def _read_silences(run: RunView, only: Pair | None = None) -> dict[Pair, Silence
             continue
         for peer, deadlines in group_by(_deadlines(event), lambda one: one.peer).items():
             if only is None or peer == only[1]:
-                found.setdefault((event["node"], peer), Silences()).add(event, deadlines)
+                rate = _clock_rate(run, event["node"], event["t"])
+                found.setdefault((event["node"], peer), Silences()).add(event, deadlines, rate)
     return found
+
+
+def _clock_rate(run: RunView, node: str, at_us: int) -> float:
+    drifts = (one for one in run.details().drifts if one.node == node)
+    ppm = sum(one.ppm for one in drifts if one.from_us <= at_us < one.to_us)
+    return max(1, SECOND + ppm) / SECOND
 
 
 def _deadlines(event: Event) -> Iterator[_Deadline]:
@@ -194,9 +204,7 @@ def silence_panel(
         for number, name in enumerate(detectors):
             if own := timeouts.get(name):
                 style = _timeout_style(number)
-                label = (
-                    f"timeout of “{truncate_label(name, 20)}”" if len(detectors) > 1 else "timeout"
-                )
+                label = _timeout_label(run, monitor, name, is_named=len(detectors) > 1)
                 x, y = _timeout_curve(run, monitor, own, unit_us)
                 axes.plot(x, y, drawstyle="steps-post", label=label, **style)
         legend_above(axes, 1.08, handlelength=2.2, columnspacing=1.2)
@@ -207,6 +215,17 @@ def silence_panel(
         axes.set_ylabel(f"time since {monitor}\nheard {target}, {unit}")
 
     return 1.75, draw
+
+
+def _timeout_label(run: RunView, monitor: str, detector: str, *, is_named: bool) -> str:
+    label = f"timeout of “{truncate_label(detector, 20)}”" if is_named else "timeout"
+    # A stored trace lacks the estimators that its scenario does not configure. Of all detectors,
+    # only an accrual one has a threshold other than 1.
+    if detector in run.accrual_detectors or run.thresholds.get(detector, 1) != 1:
+        label += f": φ reaches {run.thresholds[detector]:g}"
+    if any(one.node == monitor for one in run.details().drifts):
+        label += f", timed by {monitor}'s drifting clock"
+    return label
 
 
 def shows_initial_grace(run: RunView, silences: Silences) -> bool:

@@ -9,7 +9,7 @@ from splitbrain.report.run_timeline import fault_words
 from splitbrain.report.run_timeline.facts import group_by
 from splitbrain.report.run_timeline.outages import read_outages
 from splitbrain.report.run_timeline.record import RunRecord
-from splitbrain.report.run_timeline.states import read_log_terms
+from splitbrain.report.run_timeline.states import CANDIDATES, read_log_terms
 from splitbrain.report.run_timeline.suspicions import Ground, find_grounds
 from splitbrain.sim.check.availability import Unavailability
 from splitbrain.sim.check.elections import Leadership
@@ -52,6 +52,7 @@ class Story:
         transactions: The names of the transactions that a coordinator began at a time.
         outages: The outages, as the metric ``operations`` measures them.
         grounds: The ground of the suspicions that began at each (monitor, target, time in µs).
+        pre_candidacies: Like ``candidacies``, for the pre-votes.
     """
 
     fault_words: Mapping[int, str] = field(default_factory=dict)
@@ -61,17 +62,21 @@ class Story:
     transactions: Mapping[tuple[str, int], Sequence[str]] = field(default_factory=dict)
     outages: Unavailability | None = None
     grounds: Mapping[tuple[str, str, int], Ground] = field(default_factory=dict)
+    pre_candidacies: Sequence[tuple[str, int, int]] = ()
 
 
 def read_story(record: RunRecord) -> Story:
     """Collect the facts. An untraced run has neither candidacies nor logs."""
     leaderships = shown_facts(record).tenures
     candidacies = []
+    pre_candidacies = []
     for node, changes in group_by(record.states.roles, lambda one: one.node).items():
         ends = [*(one.at_us for one in changes[1:]), record.end_us]
         for one, end_us in zip(changes, ends, strict=True):
             if one.role == "candidate":
                 candidacies.append((node, one.at_us, end_us))
+            elif one.role in CANDIDATES:
+                pre_candidacies.append((node, one.at_us, end_us))
     names: dict[tuple[str, int], list[str]] = {}
     for name, begun, _ in shown_facts(record).transactions:
         names.setdefault((begun.coordinator, begun.began_us), []).append(name)
@@ -81,7 +86,16 @@ def read_story(record: RunRecord) -> Story:
         (one.pair.monitor, one.pair.peer, one.suspect.at_us): ground
         for one, ground in zip(record.facts.suspicions, find_grounds(record), strict=True)
     }
-    return Story(fault_words(record), leaderships, candidacies, divergence, names, outages, grounds)
+    return Story(
+        fault_words(record),
+        leaderships,
+        candidacies,
+        divergence,
+        names,
+        outages,
+        grounds,
+        pre_candidacies,
+    )
 
 
 def _find_divergence(record: RunRecord, leaderships: Sequence[Leadership]) -> Divergence | None:

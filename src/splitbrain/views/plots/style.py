@@ -42,6 +42,8 @@ SECOND = 1_000_000
 FORMATS = (".svg", ".png", ".pdf")
 _DIGEST_LENGTH = 8  # as in the name of a run's folder
 _MAX_TITLE = 160
+_MAX_SETTINGS = 220
+_SUBTITLE_SIZE = 8.5  # points
 Panel = tuple[float, "Callable[[Axes], object]"]
 """A subplot: its height in inches and the function that draws it."""
 
@@ -115,7 +117,7 @@ def new_figure(
 
     If ``share`` is true, the panels have a common x axis.
     """
-    return current_canvas().subplots((width, sum(heights) + 0.95), heights, 1, share=share)
+    return current_canvas().subplots((width, sum(heights) + 1.15), heights, 1, share=share)
 
 
 def panels_of(figure: Figure) -> list[Axes]:
@@ -230,15 +232,49 @@ def seconds(us: float) -> float:
 
 
 def caption(figure: Figure, run: RunView, more: str = "") -> None:
-    """Add the run's title, and a footer with the scenario, seed and digest to reproduce it."""
+    """Caption a run's plot. Its footer has the seed and digest with which to reproduce it."""
     digest = f"trace {run.digest[:_DIGEST_LENGTH]}" if run.digest else "not recorded"
-    footer = f"scenario {run.name} · seed {run.seed} · {digest}"
-    if notes := " · ".join(filter(None, (more, run.note))):
-        footer += f"\n{notes}"
     # With changes, the title may no longer be true.
     lines = [run.name, f"changed: {run.changes}"] if run.changes else [run.title or run.name]
-    title = "\n".join(shorten_label(line, _MAX_TITLE) for line in lines)
-    add_title_and_note(figure, footer, title)
+    add_caption(
+        figure,
+        title="\n".join(shorten_label(line, _MAX_TITLE) for line in lines),
+        settings=run.settings,
+        source=[f"scenario {run.name}", f"seed {run.seed}", digest],
+        notes=[" · ".join(filter(None, (more, run.note)))],
+    )
+
+
+def add_caption(
+    figure: Figure, *, title: str, settings: str, source: Sequence[str], notes: Iterable[str]
+) -> None:
+    """Add the title, the scenario's settings below it, and a footer, to a run's or sweep's plot.
+
+    If the caller has replaced the title or supplied the figure, the settings go into the footer.
+    """
+    canvas = current_canvas()
+    settings = shorten_label(settings, _MAX_SETTINGS)
+    has_subtitle = bool(title and settings) and canvas.title in (None, True)
+    has_subtitle = has_subtitle and not canvas.is_borrowed
+    lines = [" · ".join(source), "" if has_subtitle else settings, *notes]
+    add_title_and_note(figure, "\n".join(filter(None, lines)), title)
+    if has_subtitle:
+        _add_subtitle(figure, settings)
+
+
+def _add_subtitle(figure: Figure, text: str) -> None:
+    """Write below the title, and take the room from the panels, since the layout would not."""
+    from matplotlib.text import Annotation
+
+    size = _SUBTITLE_SIZE * font_scale()
+    width, height = 72 * figure.get_size_inches()
+    text = _wrap(text, 0.96 * width / (0.55 * size))
+    title = next(one for one in figure.texts if one.get_text() == figure.get_suptitle())
+    place: Any = {"xycoords": title, "xytext": (0, -3), "textcoords": "offset points", "va": "top"}
+    figure.add_artist(Annotation(text, (0, 0), fontsize=size, in_layout=False, **place))
+    room = 1.2 * size * len(text.splitlines()) + 2
+    engine: Any = figure.get_layout_engine()
+    engine.set(rect=(0, 0, 1, max(0.5, 1 - room / height)))
 
 
 def add_title_and_note(figure: Figure, note: str, title: str = "") -> None:

@@ -16,15 +16,14 @@ from splitbrain.sim.units import (
     parse_size,
 )
 from splitbrain.views.plots.canvas import current_canvas
-from splitbrain.views.plots.setting_names import setting_words, short_path
+from splitbrain.views.plots.setting_names import setting_words
 
 if TYPE_CHECKING:
     from splitbrain.search.campaign.sweep import Sweep
     from splitbrain.views.plots.campaign_and_sweep_results import ManyRuns
 
-_MAX_LABELS = 8  # this many tick labels fit side by side under a panel
-_MAX_UNEVENNESS = 1.12  # the largest ratio of a geometric series, divided by its smallest
-_MIN_LOGARITHMIC_RANGE = 4  # over a smaller factor, a logarithmic axis only bends a straight line
+MAX_LABELS = 16  # this many slanted tick labels fit side by side under a panel
+LOG_SCALE = "log scale"
 
 
 class XAxis(NamedTuple):
@@ -41,7 +40,7 @@ def choose_x_axis(sweep: Sweep | ManyRuns) -> XAxis:
     is_returned = current_canvas().is_returned
     quantities = [vary for vary in sweep.vary if _are_ordered(vary[1])]
     path, values = sweep.vary[0] if is_returned or not quantities else quantities[0]
-    return XAxis(path, values, setting_name(sweep, path), is_returned or bool(quantities))
+    return XAxis(path, values, setting_words(path, sweep.fault_nouns), _are_ordered(values))
 
 
 def _are_ordered(values: Sequence[Any]) -> bool:
@@ -54,46 +53,43 @@ def _are_ordered(values: Sequence[Any]) -> bool:
     return len(values) > 1 and bool(_parse_quantities(bounds))
 
 
-def setting_name(sweep: Sweep | ManyRuns, path: str) -> str:
-    """Name a setting in words, or for `sb.figure` by its path."""
-    if current_canvas().is_returned:
-        return short_path(path)
-    return setting_words(path, sweep.fault_nouns)
-
-
 def x_positions(values: Sequence[Any]) -> tuple[list[float], str]:
     """Place the values between 0 and ``len(values) - 1``, and name the scale unless it is linear.
 
-    Quantities get a linear scale if their labels fit, or else a logarithmic one, which an image
-    prefers for a geometric series. If neither has room, they are evenly spaced, as other values
-    always are.
+    Quantities get a linear scale, unless their labels crowd each other and have more room on a
+    logarithmic one. Other values are evenly spaced.
     """
-    steps = len(values) - 1
     numbers = _parse_quantities(values)
     if len(set(numbers)) < 2:
         return [*range(len(values))], ""
-    scales = {"": numbers}
-    if min(numbers) > 0:
-        scales["log scale"] = [math.log(number) for number in numbers]
-        if _is_geometric(numbers) and not current_canvas().is_returned:
-            del scales[""]
-    for name, scaled in scales.items():
-        low, width = min(scaled), max(scaled) - min(scaled)
-        smallest_gap = min(b - a for a, b in pairwise(sorted(scaled)))
-        if smallest_gap * max(_MAX_LABELS, len(values)) >= width:
-            return [steps * (x - low) / width for x in scaled], name
-    return [sorted(numbers).index(number) for number in numbers], "not to scale"
+    scale = ""
+    if min(numbers) > 0 and not _have_room_for_labels(numbers):
+        logarithms = [math.log(number) for number in numbers]
+        if _smallest_gap(logarithms) > _smallest_gap(numbers):
+            numbers, scale = logarithms, LOG_SCALE
+    low, width = min(numbers), max(numbers) - min(numbers)
+    return [(len(values) - 1) * (x - low) / width for x in numbers], scale
 
 
-def _is_geometric(numbers: Sequence[float]) -> bool:
-    """Return whether three or more positive numbers grow by about one factor, as 10, 30, 100 do."""
-    if max(numbers) < _MIN_LOGARITHMIC_RANGE * min(numbers):
+def _have_room_for_labels(numbers: Sequence[float]) -> bool:
+    return _smallest_gap(numbers) * max(MAX_LABELS, len(numbers)) >= 1
+
+
+def _smallest_gap(numbers: Sequence[float]) -> float:
+    """Return the smallest distance between two of the numbers, as a fraction of their range."""
+    return min(b - a for a, b in pairwise(sorted(numbers))) / (max(numbers) - min(numbers))
+
+
+def suits_log_axis(means: Sequence[float], values: Sequence[Any]) -> bool:
+    """Return whether results over a logarithmic x axis need a logarithmic y axis too.
+
+    On a linear one, a proportional result would look exponential. A result that grows more slowly
+    than the square root of the setting, as the rounds of gossip do, keeps the linear axis.
+    """
+    numbers = _parse_quantities(values)
+    if not means or min(means) <= 0:
         return False
-    steps = [*pairwise(sorted(set(numbers)))]
-    ratios, gaps = [b / a for a, b in steps], [b - a for a, b in steps]
-    unevenness = max(ratios) / min(ratios)
-    # The ratios of 10, 11, 12 are nearly equal too, but their differences are more so.
-    return len(steps) > 1 and unevenness <= _MAX_UNEVENNESS and unevenness < max(gaps) / min(gaps)
+    return max(means) / min(means) >= math.sqrt(max(numbers) / min(numbers))
 
 
 def _parse_quantities(values: Sequence[Any]) -> list[float]:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import math
 import textwrap
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from itertools import pairwise
 from pathlib import Path
@@ -19,18 +19,25 @@ from splitbrain.report.metric_labels import Label, label_of
 from splitbrain.scenarios.reading.overrides import format_setting
 from splitbrain.views.plots.canvas import current_canvas, ink
 from splitbrain.views.plots.errors import PlotError
-from splitbrain.views.plots.setting_names import short_path
+from splitbrain.views.plots.setting_names import setting_words, short_path
 from splitbrain.views.plots.style import (
     DASHES,
     MARKERS,
-    add_title_and_note,
+    add_caption,
     curve_style,
+    label_log_axis,
     plot_style,
     save,
-    shorten_label,
     truncate_label,
 )
-from splitbrain.views.plots.sweep_axis import XAxis, choose_x_axis, setting_name, x_positions
+from splitbrain.views.plots.sweep_axis import (
+    LOG_SCALE,
+    MAX_LABELS,
+    XAxis,
+    choose_x_axis,
+    suits_log_axis,
+    x_positions,
+)
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -45,7 +52,6 @@ MAX_PANELS = 12
 _MAX_DEFAULT_PANELS = 4  # more would not be legible on a slide
 _MAX_LABEL_LENGTH = 40
 _MAX_FAULTS = 3
-_MAX_LINK_LENGTH = 100
 _SLIDE_SIZE = (6.8, 3.825)
 """Inches at the base font size, in the ratio 16:9. A figure grows with its font."""
 _SLIDE_STYLE: Any = {
@@ -145,16 +151,30 @@ def sweep_figure(
         axes.remove()
         current_canvas().panels.remove(axes)
     lines.add_legend(figure, grid[0])
-    note = "\n".join(_note_lines(sweep, found, panels, omitted=len(wanted) - len(panels)))
-    varied = join_with_and([_name_in_title(sweep, path, values) for path, values in sweep.vary])
-    add_title_and_note(figure, note, f"{sweep.name}: the effect of {varied}")
+    _caption(figure, sweep, found, _note_lines(sweep, found, panels, len(wanted) - len(panels)))
     return figure
 
 
+def _caption(
+    figure: Figure, sweep: Sweep | ManyRuns, found: Sequence[Point], notes: Iterable[str]
+) -> None:
+    from splitbrain.search.campaign.sweep_text import count_seeds
+
+    varied = join_with_and([_name_in_title(sweep, path, values) for path, values in sweep.vary])
+    statistic = "mean with 95 % CI (Student t)" if len(sweep.seeds) > 1 else "one run per point"
+    seeds = count_seeds(sweep.seeds, found)
+    link = f"link: {sweep.link}" if sweep.link else ""  # earlier releases stored nothing else
+    add_caption(
+        figure,
+        title=f"{sweep.name}: the effect of {varied}",
+        settings=sweep.settings or link,
+        source=[f"scenario {sweep.name}", seeds, statistic, f"sweep {sweep.digest[:8]}"],
+        notes=notes,
+    )
+
+
 def _name_in_title(sweep: Sweep | ManyRuns, path: str, values: Sequence[Any]) -> str:
-    name = setting_name(sweep, path)
-    if current_canvas().is_returned:
-        return name
+    name = setting_words(path, sweep.fault_nouns)
     if all(isinstance(value, bool) for value in values):  # its name is rarely a noun
         return f"the option “{name}”"
     section, *rest = path.split(".")
@@ -165,15 +185,10 @@ def _name_in_title(sweep: Sweep | ManyRuns, path: str, values: Sequence[Any]) ->
 def _note_lines(
     sweep: Sweep | ManyRuns, found: Sequence[Point], panels: Sequence[list[str]], omitted: int
 ) -> Iterator[str]:
-    from splitbrain.search.campaign.sweep_text import count_seeds, describe_faults
+    from splitbrain.search.campaign.sweep_text import describe_faults
 
-    statistic = "mean with 95 % CI (Student t)" if len(sweep.seeds) > 1 else "one run per point"
-    seeds = count_seeds(sweep.seeds, found)
-    yield f"scenario {sweep.name} · {seeds} · {statistic} · sweep {sweep.digest[:8]}"
     if sweep.faults:
         yield describe_faults(sweep.faults, _MAX_FAULTS)
-    if sweep.link and not current_canvas().is_returned:
-        yield f"link: {shorten_label(sweep.link, _MAX_LINK_LENGTH)}"
     cells = [(point, point.cells[key]) for point in found for keys in panels for key in keys]
     if any(_is_cut_at_zero(cell) for _, cell in cells):
         yield "intervals are cut off at 0"
@@ -275,12 +290,23 @@ def _draw(axes: Axes, x_axis: XAxis, lines: _Lines, keys: Sequence[str], label: 
     axes.set_xticks(ticks, [_value_label(value) for value in values])
     axes.set_xlim(-0.35, len(values) - 0.65)
     _separate_tick_labels(axes)
-    axes.margins(y=0.15)
-    if not any(cell.has_negative for cell in cells):
-        top = 1.12 * axes.dataLim.y1 or 1
-        axes.set_ylim(-0.04 * top, top)  # from zero, with just enough room for a marker there
+    heights = [cell.mean * label.scale for cell in cells if cell.mean is not None]
+    if spacing == LOG_SCALE and suits_log_axis(heights, values):
+        axes.set_yscale("log")
+        axes.set_ylim(min(heights) / 1.5, 1.5 * axes.dataLim.y1)
+        axes.set_ylabel(LOG_SCALE)
+        label_log_axis(axes.yaxis)
+    else:
+        _scale_linearly(axes, has_negative=any(cell.has_negative for cell in cells))
     axes.set_xlabel(f"{x_axis.name} ({spacing})" if spacing else x_axis.name)
     axes.set_title((label if len(keys) == 1 else label._replace(subject="")).heading, loc="left")
+
+
+def _scale_linearly(axes: Axes, *, has_negative: bool) -> None:
+    axes.margins(y=0.15)
+    if not has_negative:
+        top = 1.12 * axes.dataLim.y1 or 1
+        axes.set_ylim(-0.04 * top, top)  # from zero, with just enough room for a marker there
     if current_canvas().is_returned:
         # The caller's own `ticklabel_format` and rcParams need matplotlib's default formatter.
         axes.ticklabel_format(axis="y", useOffset=False)
@@ -289,17 +315,33 @@ def _draw(axes: Axes, x_axis: XAxis, lines: _Lines, keys: Sequence[str], label: 
 
 
 def _separate_tick_labels(axes: Axes) -> None:
-    """If the values on the x axis overlap, break the ranges among them, and then slant them."""
+    """Make overlapping values on the x axis legible.
+
+    Ranges are broken into two lines. If that is not enough, the labels are slanted, and a value
+    that is very close to the previous one keeps only its tick.
+    """
     if _tick_labels_overlap(axes):
         texts = [label.get_text().replace("..", "..\n", 1) for label in axes.get_xticklabels()]
         axes.set_xticks(axes.get_xticks(), texts)
+    if not _tick_labels_overlap(axes):
+        return
+    ticks, texts = list(axes.get_xticks()), [label.get_text() for label in axes.get_xticklabels()]
+    min_gap = (len(ticks) - 1) / max(MAX_LABELS, len(ticks))
+    labelled_at = -math.inf
+    for index in sorted(range(len(ticks)), key=ticks.__getitem__):
+        if ticks[index] - labelled_at < min_gap:
+            texts[index] = ""
+        else:
+            labelled_at = ticks[index]
+    axes.set_xticks(ticks, texts)
     if _tick_labels_overlap(axes):
         for label in axes.get_xticklabels():
             label.set(rotation=45, rotation_mode="anchor", horizontalalignment="right")
 
 
 def _tick_labels_overlap(axes: Axes) -> bool:
-    spans = sorted(tuple(label.get_window_extent().intervalx) for label in axes.get_xticklabels())
+    labels = [label for label in axes.get_xticklabels() if label.get_text()]
+    spans = sorted(tuple(label.get_window_extent().intervalx) for label in labels)
     return any(start < end for (_, end), (start, _) in pairwise(spans))
 
 
@@ -318,8 +360,8 @@ def _x_offset(number: int, count: int) -> float:
 
 
 def _is_cut_at_zero(cell: Cell) -> bool:
-    """Return whether an image omits the negative part of an interval, in which no sample lies."""
-    if cell.interval is None or cell.has_negative or current_canvas().is_returned:
+    """Return whether a plot omits the negative part of an interval, in which no sample lies."""
+    if cell.interval is None or cell.has_negative:
         return False
     return cell.interval.low < 0
 

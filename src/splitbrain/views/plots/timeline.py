@@ -9,7 +9,6 @@ from splitbrain.views.plots.canvas import ink, paper
 from splitbrain.views.plots.single_run_results import RunView
 from splitbrain.views.plots.style import (
     BLACK,
-    COLOURS,
     Panel,
     draw_steps,
     legend_above,
@@ -92,12 +91,10 @@ def draw_nodes(axes: Axes, run: RunView, nodes: Sequence[str], more: Sequence[Ar
     ups = {node: subtract_spans(run.span, run.downs(node)) for node in nodes}
     lanes = [Lane(node, ups[node], UP) for node in nodes]
     draw_lanes(axes, lanes, run.span)
-    # In a default plot, orange is left to outages and doubt.
-    pause_colour = ink() if run.is_fitted else COLOURS[1]
     for row, node in enumerate(nodes):
         draw_bars(axes, row, Lane(node, run.downs(node), BLACK), run.span)
         # A paused node may still count as the leader, whose bar would hide the pause.
-        paused = Lane(node, run.pauses(node), pause_colour, "////")
+        paused = Lane(node, run.pauses(node), BLACK, "////")
         draw_bars(axes, row, paused, run.span, zorder=1.8)
     cut_off = cut_off_intervals(run)
     outline: Any = {"facecolor": "none", "edgecolor": ink(), "linestyle": "--", "linewidth": 0.9}
@@ -108,9 +105,7 @@ def draw_nodes(axes: Axes, run: RunView, nodes: Sequence[str], more: Sequence[Ar
     if any(map(run.downs, nodes)):
         handles.append(Patch(facecolor=ink(), label="down"))
     if any(map(run.pauses, nodes)):
-        handles.append(
-            Patch(facecolor=paper(), edgecolor=pause_colour, hatch="////", label="paused")
-        )
+        handles.append(Patch(facecolor=paper(), edgecolor=ink(), hatch="////", label="paused"))
     if any(map(cut_off.get, nodes)):
         handles.append(Patch(label="cut off", **outline))
     legend_above(axes, 1.02, 7, handles=handles, borderaxespad=1.2, handlelength=1.6)
