@@ -52,8 +52,12 @@ CONFIG: dict[str, Any] = {
 }
 """Service config for a channel to all nodes of a cluster.
 
-Writes need session metadata (see ``kv.proto``). After a broken connection the first attempt may
-have taken effect, so nodes reject a retried write without a session as ABORTED.
+Every call needs the metadata ``("splitbrain-forward", "1")``. The channel sends calls to the nodes
+in turn, and without it a follower refuses them as FAILED_PRECONDITION, which is not retried.
+
+Writes also need ``splitbrain-client``, ``splitbrain-session`` and ``splitbrain-sequence`` (see
+``kv.proto``). After a broken connection the first attempt may have taken effect, so nodes reject a
+retried write without a session as ABORTED.
 """
 
 

@@ -190,6 +190,7 @@ class _Reader:
         self._hash = hashlib.blake2b(digest_size=16)
         self._line = 0
         self._last_event_line = b""
+        self._is_real = False
         self.end_us: int | None = None
 
     def read_all(self) -> Trace:
@@ -238,6 +239,7 @@ class _Reader:
         header = check_header(_decode_line(line))
         _check_ends_with_newline(line)
         self._hash.update(line)
+        self._is_real = header.get("on") == "grpc"
         return header
 
     def _read_events(self) -> Iterator[Event]:
@@ -256,7 +258,11 @@ class _Reader:
 
     def _check_end_line(self, end: object, checker: EventChecker) -> None:
         digest = self._hash.hexdigest()
-        self.end_us = check_end_line(end, events=checker.count, t=checker.t, digest=digest)
+        # A real cluster logs a fault when it takes effect, so one that begins or ends at the run's
+        # duration is logged just after it. The nodes' own steps are cut off at the duration.
+        earliest_us = checker.process_t if self._is_real else checker.t
+        end_us = check_end_line(end, events=checker.count, t=earliest_us, digest=digest)
+        self.end_us = max(end_us, checker.t)
         if self._next_line() is not None:
             hint = "are these two traces in one file?"
             raise TraceError(

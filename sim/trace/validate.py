@@ -200,7 +200,8 @@ def check_header(value: object) -> dict[str, Any]:
 def check_end_line(end: object, *, events: int, t: int, digest: str) -> int:
     """Check that the trace's final summary line agrees with the events that were read.
 
-    Return the run's end time, or raise TraceError.
+    ``t`` is the time before which the run cannot have ended. Return the run's end time, or raise
+    TraceError.
     """
     if not isinstance(end, dict):
         raise TraceError(
@@ -231,6 +232,7 @@ class EventChecker:
     def __init__(self) -> None:
         self.count = 0
         self.t = 0
+        self.process_t = 0  # the time of the last step or network event
         self._stepped: list[str | None] = []  # by id: the node, if the event is a step
         self._twins: dict[str | None, str] = {}  # twin → the node under whose name it sends
         self._names: dict[str, str] = {}  # interned node names
@@ -258,6 +260,8 @@ class EventChecker:
         self._stepped.append(self._names.setdefault(name, name) if kind in STEPS else None)
         self.count += 1
         self.t = event["t"]
+        if kind in STEPS or kind in WIRE:
+            self.process_t = self.t
         return event
 
     def _check_order(self, event: Event) -> None:

@@ -6,7 +6,7 @@ import shlex
 
 # tests/grpc_runner/test_smoke.py runs these in order.
 CLUSTER = {
-    "cluster up --nodes 1 --detach": "",
+    "cluster up --nodes 1 --detach": "mutual TLS",
     "cluster put key old": "",
     "cluster cas key old new": "",
     "cluster get key": "new",

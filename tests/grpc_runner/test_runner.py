@@ -69,6 +69,28 @@ def test_nodes_start_from_the_initial_durable_state_of_the_scenario():
 
 @pytest.mark.slow
 @pytest.mark.realtime
+def test_trace_is_readable_if_faults_end_with_the_run(splitbrain: Splitbrain, folder: Path) -> None:
+    scenario = {
+        "protocol": "raft",
+        "nodes": 3,
+        "faults": [
+            {"at": "400ms", "until": "1s", "partition": {"isolate": "n1"}},
+            {"at": "500ms", "until": "1s", "pause": "n2"},
+            {"at": "600ms", "until": "1s", "crash": "n3"},
+        ],
+        "duration": "1s",
+    }
+    (folder / "late.yaml").write_text(json.dumps(scenario))
+    splitbrain("run", "late.yaml", "--on", "grpc", "--out", "kept")
+    trace = read_trace(folder / "kept" / "trace.jsonl.gz")
+    assert trace.end_us == trace.events[-1]["t"] >= 1_000_000
+    for command in ("replay kept", "trace kept", "diff kept kept"):
+        done = splitbrain(*command.split())
+        assert done.exit_code == 0, done.output
+
+
+@pytest.mark.slow
+@pytest.mark.realtime
 def test_an_operation_at_a_crashed_node_is_refused_and_a_failure_at_a_live_one_is_not():
     ask = {"invoke": "Ask", "at": "500ms"}
     scenario = {

@@ -154,6 +154,7 @@ def _choose_recording(cluster: PersistentCluster, record: bool) -> None:
 
 def _print_addresses(cluster: PersistentCluster) -> None:
     print_text("\n".join(table(("node", "address"), cluster.addresses.items())))
+    note(f"the nodes use mutual TLS, so a client needs a certificate from {cluster.certificates}")
 
 
 def _open_or_create(

@@ -45,6 +45,22 @@ async def test_service_config_enables_retries_and_round_robin() -> None:
         assert [b - a for a, b in zip(before, after, strict=True)] == [3, 3, 3]
 
 
+@pytest.mark.slow
+async def test_reads_on_a_cluster_need_the_forwarding_metadata(shared: Any) -> None:
+    async with grpc.aio.insecure_channel(all_of(shared.addresses), options=options()) as channel:
+        stub: Any = KVStub(channel)
+        forward = (("splitbrain-forward", "1"),)
+        await stub.Get(pb.GetRequest(key="x"), metadata=forward)  # waits for a leader
+        while True:  # connections come up one after the other, and the first may be the leader's
+            code = await stub.Get(pb.GetRequest(key="x")).code()
+            if code != grpc.StatusCode.OK:
+                break
+        assert code == grpc.StatusCode.FAILED_PRECONDITION
+        for _ in range(9):
+            call = stub.Get(pb.GetRequest(key="x"), metadata=forward)
+            assert await call.code() == grpc.StatusCode.OK
+
+
 def test_a_config_without_hedging_is_refused() -> None:
     assert Hedging.of().attempts == 3
     with pytest.raises(ValueError, match="no hedgingPolicy"):

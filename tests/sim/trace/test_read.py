@@ -412,6 +412,37 @@ def test_invalid_end_line_is_rejected(end: Any, field: str, hint: str) -> None:
     assert hint in str(caught.value)
 
 
+def trace_with_a_late_heal(on: str | None, end_before_heal_us: int) -> list[bytes]:
+    """Return a trace whose last event is a heal, 1,000 µs after the event before it."""
+    model = Model(Settings(events=20)).run()
+    heal_us = model.events[-1]["t"] + 1_000
+    heal = {"id": 20, "t": heal_us, "node": None, "kind": "heal", "cause": None}
+    events = [*model.events, {**heal, "fault": 0, "text": "partition"}]
+    *lines, last = to_lines({**model.header(), "on": on}, events)
+    end = {**json.loads(last)["end"], "t": heal_us - end_before_heal_us}
+    return [*lines, json.dumps({"end": end}).encode() + b"\n"]
+
+
+def test_real_run_may_log_a_fault_after_its_end() -> None:
+    trace = parse_trace(trace_with_a_late_heal("grpc", 1_000))
+    assert trace.end_us == trace.events[-1]["t"]
+
+
+@pytest.mark.parametrize(("on", "end_before_heal_us"), [(None, 1), ("grpc", 1_001)])
+def test_no_other_event_may_follow_the_end(on: str | None, end_before_heal_us: int) -> None:
+    with pytest.raises(TraceError) as caught:
+        parse_trace(trace_with_a_late_heal(on, end_before_heal_us))
+    assert caught.value.field == "end.t"
+
+
+def test_late_fault_of_a_real_run_cannot_be_removed_or_altered() -> None:
+    *before, heal, end = trace_with_a_late_heal("grpc", 1_000)
+    with pytest.raises(TraceError, match="lines were lost"):
+        parse_trace([*before, end])
+    with pytest.raises(TraceError, match="changed after it was recorded"):
+        parse_trace([*before, heal.replace(b"partition", b"crash"), end])
+
+
 def test_other_line_endings_change_the_digest() -> None:
     windows = [line.replace(b"\n", b"\r\n") for line in make_lines()]
     with pytest.raises(TraceError, match="other line endings"):

@@ -15,7 +15,8 @@ A command may have up to 1 MiB.
 "traceparent" (W3C Trace Context) names the trace that a call belongs to. With
 "splitbrain-forward" a follower forwards the call to the leader.
 
-Errors carry a Refusal among their details, in the trailing metadata "grpc-status-details-bin":
+A node's own errors carry a Refusal among their details, in the trailing metadata
+"grpc-status-details-bin". With a Refusal, the status codes mean:
   INVALID_ARGUMENT     not executed: another command has used this sequence number
                        (a malformed request gets this code without a Refusal)
   FAILED_PRECONDITION  not executed: this node is not the leader, or the session expired
@@ -28,7 +29,11 @@ Errors carry a Refusal among their details, in the trailing metadata "grpc-statu
   DEADLINE_EXCEEDED    outcome unknown: the deadline has passed
 
 To read the Refusal, parse that metadata as a StatusDetails and unpack its details[0]. A follower
-sets leader_address if it knows the leader. Errors that gRPC itself raises have no details.
+sets leader_address if it knows the leader.
+
+An error without a Refusal leaves the outcome unknown, whatever its code. For example, gRPC itself
+reports UNAVAILABLE if the connection breaks, and the command may still take effect. Retry such a
+write only in a session, with the same sequence number.
 """
 
 import builtins
