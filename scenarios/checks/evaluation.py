@@ -22,7 +22,7 @@ from splitbrain.scenarios.checks.deadlines import evaluate_by_either_deadline
 from splitbrain.scenarios.checks.definition import Check, display_name
 from splitbrain.scenarios.checks.failed_operations import with_failures
 from splitbrain.scenarios.checks.registry import CHECKS, parameters_with_defaults, watch_keys_of
-from splitbrain.scenarios.checks.search_budget import DEFERRAL
+from splitbrain.scenarios.checks.search_budget import DEFERRAL, announcing
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.linearizable import SearchDeferred
 from splitbrain.sim.check.result import Obligation, Result, Violated
@@ -95,8 +95,9 @@ def _withdraw_if_isolated(run: RunResult, result: Result) -> Result:
 
 def evaluate_check(spec: CheckSpec, run: RunResult) -> list[tuple[str, Result]]:
     """Evaluate one check. It has several results if it is about several detectors or rumors."""
-    evaluate = partial(CHECKS[spec.id].evaluate, run, parameters_with_defaults(spec))
-    with run.cluster.wrap_timeout_and_exit_errors():
+    parameters = parameters_with_defaults(spec)
+    evaluate = partial(CHECKS[spec.id].evaluate, run, parameters)
+    with run.cluster.wrap_timeout_and_exit_errors(), announcing(spec.id, parameters):
         try:
             outcome = check_under_contract(run, spec.id, evaluate)
         except SearchDeferred:

@@ -7,12 +7,14 @@ objects and models, so a smaller one could change a result even if it is not exh
 from __future__ import annotations
 
 from collections.abc import Mapping
+from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.linearizable import Budget
 from splitbrain.sim.check.result import Obligation, Result
+from splitbrain.sim.check.search_progress import announcing_search
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -39,6 +41,13 @@ class Deferral:
             "--stop-after or --until-failure"
         )
         return replace(Evidence().undecided(_DEFERRED, why), evaluated=())
+
+
+def announcing(check: str, parameters: Mapping[str, Any]) -> AbstractContextManager[None]:
+    """Show the progress of a check's slow search, if the check is one that searches."""
+    if "steps" not in parameters:
+        return nullcontext()
+    return announcing_search(check, lambda steps: f"--set checks.{check}.steps={steps}")
 
 
 def search_budget(run: RunResult, parameters: Mapping[str, Any]) -> Budget:

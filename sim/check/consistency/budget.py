@@ -25,7 +25,7 @@ class BudgetMeter:
 
         Every search consults this before it continues, so this is where one is deferred.
         """
-        self._budget.defer_if_spent(self.steps)
+        self._budget.checkpoint(self.steps)
         if self._until is not None and monotonic() >= self._until:
             return 0
         return max(0, self._budget.steps - self.steps)

@@ -24,6 +24,7 @@ from splitbrain.sim.check.linearizable.search_input import (
 from splitbrain.sim.check.linearizable.strict_booleans import to_plain_value
 from splitbrain.sim.check.linearizable.unique_write_registers import Zones, can_use_zone_check
 from splitbrain.sim.check.result import Obligation, Result
+from splitbrain.sim.check.search_progress import search_progress
 from splitbrain.sim.history.operations import History, Operation
 
 _FIRST_TURN = 256  # steps of the first turn of each object; every later turn is twice as long
@@ -74,6 +75,12 @@ class Budget:
                 f"Budget.explain, the step limit for explaining a violation, must be at "
                 f"least 0 or None, got {self.explain}"
             )
+
+    def checkpoint(self, steps: int) -> None:
+        """Internal. Record the steps of an unfinished search, and defer it if that is due."""
+        search_progress.steps = steps
+        search_progress.limit = self.steps
+        self.defer_if_spent(steps)
 
     def defer_if_spent(self, steps: int) -> None:
         """Raise ``SearchDeferred`` if an unfinished search has taken ``defer_after`` steps."""
@@ -293,7 +300,7 @@ class _Checker:
             for each in undecided:
                 if self._is_budget_exhausted():
                     return bad
-                self._budget.defer_if_spent(self._budget.steps - self._left)
+                self._budget.checkpoint(self._budget.steps - self._left)
                 before = each.steps
                 each.run(min(turn, self._left))
                 self._left -= each.steps - before

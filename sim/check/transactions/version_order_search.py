@@ -68,7 +68,7 @@ class VersionOrderSearch:
                 cycle_by_clause.setdefault(clause, cycle)
             solver.steps += 1 + sum(map(len, self._graph.after)) // _EDGES_PER_STEP
             solution = solver.solve(steps)
-            self._budget.defer_if_spent(solver.steps)
+            self._budget.checkpoint(solver.steps)
             is_late = self._budget.seconds is not None and monotonic() > deadline
             if solver.steps >= self._budget.steps or is_late:
                 raise UncheckableHistory(

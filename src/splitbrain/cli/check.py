@@ -10,12 +10,14 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from splitbrain._runtime.text import pluralize, printable_path
-from splitbrain.cli.common import json_option, note, print_result, with_examples
+from splitbrain._runtime.watchdog import start_watchdog
+from splitbrain.cli.common import json_option, note, print_result, slow_notices, with_examples
 from splitbrain.cli.error_handling import CommandError, worst_exit_code
 from splitbrain.cli.options import time_option
 from splitbrain.report.table import coloured, table
 from splitbrain.sim.check.consistency_models import MODELS, OVERWRITE_NOTE
 from splitbrain.sim.check.result import notes_in_facts
+from splitbrain.sim.check.search_progress import announcing_search
 from splitbrain.sim.check.workloads.registry import WORKLOADS
 
 if TYPE_CHECKING:
@@ -126,6 +128,9 @@ def command(
 
     if time_s is not None and budget is not None:
         ctx.fail("--time and --budget cannot be combined")
+    start_watchdog()  # which prints the progress
+    ctx.with_resource(slow_notices(is_silent=as_json))
+    ctx.with_resource(announcing_search(printable_path(file), lambda steps: f"--budget {steps}"))
     try:
         result = check_history(
             file,

@@ -6,7 +6,7 @@ import json
 import os
 import sys
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager, nullcontext, redirect_stdout
+from contextlib import AbstractContextManager, contextmanager, nullcontext, redirect_stdout
 from functools import wraps
 from pathlib import Path
 from textwrap import indent
@@ -88,13 +88,18 @@ def override_options(function: F) -> F:
     return set_option(mistake_option(merged))  # type: ignore[return-value]
 
 
+def slow_notices(*, is_silent: bool) -> AbstractContextManager[None]:
+    """Let a slow run or search within this context say what it is doing."""
+    return nullcontext() if is_silent else slow_run_notice.every(_NOTICE_S)
+
+
 def quiet_option(function: F) -> F:
     """Add ``--quiet``. Without it or ``--json``, a slow run says what it is doing."""
 
     @wraps(function)
     def announced(*args: Any, **given: Any) -> Any:
         is_silent = given["quiet"] or given.get("as_json")
-        with nullcontext() if is_silent else slow_run_notice.every(_NOTICE_S):
+        with slow_notices(is_silent=bool(is_silent)):
             return function(*args, **given)
 
     return _quiet_flag(announced)  # type: ignore[return-value]

@@ -17,6 +17,8 @@ from splitbrain.protocols.values import Map
 from splitbrain.scenarios.checks.histories import SEQUENTIAL_MODELS, model_of
 from splitbrain.scenarios.checks.parse import parse_checks
 from splitbrain.scenarios.checks.required_results import requiring_results
+from splitbrain.scenarios.checks.search_budget import announcing
+from splitbrain.scenarios.model import CheckSpec
 from splitbrain.scenarios.process.class_loading import without_user_imports
 from splitbrain.scenarios.traffic.parse import parse_traffic
 from splitbrain.sim.check.consistency_models import models_for_history_kind
@@ -56,9 +58,12 @@ def linearization_data(
 
     try:
         with without_user_imports():
-            model = _model(header.get("scenario"), operations)
+            chosen = _check_and_model(header.get("scenario"), operations)
+        if chosen is None:
+            return None
+        check, model = chosen
         # A user's model expects the original values, and a trace has only their JSON form.
-        if model is None or SEQUENTIAL_MODELS.path_of(model.name):
+        if SEQUENTIAL_MODELS.path_of(model.name):
             return None
         records = [_Record(index, one) for index, one in enumerate(operations)]
         known = [
@@ -69,10 +74,14 @@ def linearization_data(
         history = history_from_records(
             known, model=model.name, describe=traced_call_to_op_key_value
         )
-        budget = Budget(steps=SEARCH_STEPS, explain=EXPLAIN_STEPS)
-        found = analyse_linearizability(history, model, budget, orders=True)
-        if "linearizable" in violated and found.result.verdict == "ok":
-            found = analyse_linearizability(history, requiring_results(model), budget, orders=True)
+        # Whoever limits a slow check must not wait for the same search here.
+        steps = min(SEARCH_STEPS, int(check.parameters.get("steps", SEARCH_STEPS)))
+        budget = Budget(steps=steps, explain=EXPLAIN_STEPS)
+        with announcing(check.id, {"steps": steps}):
+            found = analyse_linearizability(history, model, budget, orders=True)
+            if "linearizable" in violated and found.result.verdict == "ok":
+                strict = requiring_results(model)
+                found = analyse_linearizability(history, strict, budget, orders=True)
     except (ModelError, HistoryError) as error:
         nothing: dict[str, Any] = {"orders": [], "failures": [], "consistency": []}
         return {"verdict": "unknown", "why": str(error), **nothing}
@@ -106,8 +115,10 @@ def _consistency(
         yield {"name": name, "verdict": result.verdict, "why": why}
 
 
-def _model(raw: object, operations: Sequence[Mapping[str, Any]]) -> Model | None:
-    """Return the sequential specification used by the scenario's checks. Imports no user code."""
+def _check_and_model(
+    raw: object, operations: Sequence[Mapping[str, Any]]
+) -> tuple[CheckSpec, Model] | None:
+    """Return the scenario's first history check, and its model. Imports no user code."""
     scenario = raw if isinstance(raw, dict) else {}
     try:
         given = dict(scenario.get("traffic") or {})
@@ -121,11 +132,11 @@ def _model(raw: object, operations: Sequence[Mapping[str, Any]]) -> Model | None
         if check.id == "atomic-transactions":
             from splitbrain.scenarios.checks.commit import TRANSACTIONS
 
-            return TRANSACTIONS
+            return check, TRANSACTIONS
         names = tuple(
             dict.fromkeys(traced_call_to_op_key_value(one["call"])[0] for one in operations)
         )
-        return model_of(traffic, str(check.parameters.get("model", "")), names)
+        return check, model_of(traffic, str(check.parameters.get("model", "")), names)
     return None
 
 
