@@ -45,6 +45,11 @@ class ManyRuns:
     link: str = ""
     settings: str = ""
 
+    @property
+    def source(self) -> list[str]:
+        """The scenario, the number of seeds and the digest, for a plot's footer."""
+        return [f"scenario {self.name}", f"{len(self.seeds):,} seeds", f"{self.what} {self.digest}"]
+
 
 def is_multi_run_folder(path: Path) -> bool:
     """Return whether ``path`` is a campaign or sweep folder."""

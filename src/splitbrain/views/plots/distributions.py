@@ -13,7 +13,7 @@ from splitbrain.report.metric_labels import label_of
 from splitbrain.views.plots.errors import PlotError
 from splitbrain.views.plots.single_run_results import RunView
 from splitbrain.views.plots.style import (
-    add_title_and_note,
+    add_caption,
     caption,
     draw_steps,
     label_log_axis,
@@ -205,15 +205,15 @@ def _figure(runs: ManyRuns, panels: dict[str, Curves]) -> Figure:
         panel.set_ylim(0, 103)
         if any(curves):
             panel.legend(loc="center left", bbox_to_anchor=(1.01, 0.5))
-    seeds = len(runs.seeds)
-    note = f"scenario {runs.name} · {seeds:,} seeds · {runs.what} {runs.digest}"
+    notes = []
     if any(
         len(curve.values) < curve.trials for curves in shown.values() for curve in curves.values()
     ):
-        note += "\na curve ends below 100 % if some runs have no value for the metric"
+        notes.append("a curve ends below 100 % if some runs have no value for the metric")
     if len(panels) > MAX_PANELS or any(len(curves) > MAX_CURVES for curves in panels.values()):
-        note += "\nsome curves are omitted"
-    add_title_and_note(figure, note, f"{runs.name}: distribution across seeds")
+        notes.append("some curves are omitted")
+    title = f"{runs.name}: distribution across seeds"
+    add_caption(figure, title=title, settings=runs.settings, source=runs.source, notes=notes)
     return figure
 
 

@@ -9,7 +9,7 @@ from splitbrain.protocols.values import SECOND
 from splitbrain.views.plots.campaign_and_sweep_results import ManyRuns
 from splitbrain.views.plots.errors import PlotError
 from splitbrain.views.plots.style import (
-    add_title_and_note,
+    add_caption,
     curve_style,
     legend_above,
     new_figure,
@@ -44,11 +44,12 @@ def goodput_figure(runs: ManyRuns) -> Figure:
         panel.set_title(truncate_label(title, 60), loc="left")
     legend_above(axes[0], 1.15, 3)
     axes[-1].set_xlabel("time, s")
-    note = f"scenario {runs.name} · {len(runs.seeds):,} seeds · {runs.what} {runs.digest}"
-    add_title_and_note(
+    add_caption(
         figure,
-        f"{note}\nlines: mean of the seeds; bands: their range",
-        f"{runs.name}: goodput over time",
+        title=f"{runs.name}: goodput over time",
+        settings=runs.settings,
+        source=runs.source,
+        notes=["lines: mean of the seeds; bands: their range"],
     )
     return figure
 
