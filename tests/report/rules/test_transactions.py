@@ -427,12 +427,13 @@ def test_lock_conflict_names_its_node_if_several_voted_no():
     assert "110 T2 aborts: n2, n3 vote no, because T1 holds the lock on n2/x at n2" in lines(run)
 
 
-def test_summary_counts_lock_conflicts_and_transactions_that_cannot_begin():
+def test_summary_names_a_shared_lock_conflict_and_counts_transactions_that_cannot_begin():
     workload = [transact("10ms", "n1", "n2/x"), transact("100ms", "n1", "n2/z")]
     workload += [transact(f"{ms}ms", "n4", "n2/x") for ms in (110, 120, 130)]
     run = run_commit(*workload, faults=[{"at": "25ms", "crash": "n1"}])
     assert lines(run, "transaction", max_lines=3) == [
-        "100–140 4 transactions: 0 commit, 3 abort, 1 cannot begin (3 lock conflicts)"
+        "100–140 4 transactions: 0 commit, 3 abort (n2 votes no, because T1 holds the lock on n2/x)"
+        ", 1 cannot begin"
     ]
 
 
@@ -539,5 +540,5 @@ def test_reason_of_the_aborts_does_not_follow_the_transactions_that_cannot_begin
         faults=[{"at": "200ms", "crash": "n1"}],
     )
     assert lines(run, "transaction", max_lines=2) == [
-        "300–310 4 transactions: 0 commit, 3 abort, 1 cannot begin"
+        "300–310 4 transactions: 0 commit, 3 abort (n2 times out), 1 cannot begin"
     ]

@@ -75,6 +75,23 @@ def slowdown(run, line, names, factor):
     assert any(f"{names} takes {factor} times" in one["text"] for one in run.of_kind("fault", line))
 
 
+@sentence(
+    r"messages (?:between|from) the leader (?:and|to) a random follower: 100% lost "
+    r"\(here NODES\)(?:, in both directions)?(?:, for SPAN)?"
+)
+def lossy_link(run, line, names, length):
+    (fault,) = run.of_kind("fault", line)
+    assert "100% lost" in fault["text"]
+    assert all({drop["src"], drop["node"]} == nodes(names) for drop in run.of_kind("drop"))
+    if length:
+        assert is_span(length, [run.of_kind("heal")[0]["t"] - fault["t"]])
+
+
+@sentence(r"the link fault ends")
+def end_of_lossy_link(run, line):
+    assert any("100% lost" in one["text"] for one in run.of_kind("heal", line))
+
+
 @sentence(r"the slowdown ends")
 def end_of_slowdown(run, line):
     assert any("times as long" in one["text"] for one in run.of_kind("heal", line))

@@ -1,5 +1,7 @@
 """Sentences about leaders and logs."""
 
+from math import inf
+
 from tests.report.timeline_oracle.known_run import who, within
 from tests.report.timeline_oracle.sentences import bounds, nodes, sentence
 
@@ -101,6 +103,30 @@ def counted_refusals(run, line, total, clauses):
     said = dict(clause.split(": ") for clause in clauses.split(", "))
     assert int(total) == sum(map(int, said.values()))
     assert all(0 < int(count) <= rules.count(rule) for rule, count in said.items())
+
+
+@sentence(
+    r"NODES ignores? the vote requests of NODES: "
+    r"(?:it|they) still (leads?|hears? the leader) \(sticky_leader\)"
+)
+def ignored_vote(run, line, names, candidates, why):
+    """Apply section 4.2.3 of the dissertation, with the default election timeout."""
+    heard_us, ignored = {}, []
+    for event, before, after in run.steps():
+        if event["kind"] != "message":
+            continue
+        node, message = event["node"], event["value"]
+        if message["$"] == "AppendEntries" and message["term"] == after[node]["current_term"]:
+            heard_us[node] = event["t"]
+        if message["$"] != "RequestVote" or message["term"] <= after[node]["current_term"]:
+            continue
+        leads = before[node]["role"] == "leader"
+        hears = not leads and event["t"] - heard_us.get(node, -inf) < 150_000
+        if "effects" not in event and (leads if why.startswith("lead") else hears):
+            ignored.append(event)
+    ignored = within(line, ignored)
+    assert nodes(names) <= who(ignored)
+    assert nodes(candidates) <= {event["src"] for event in ignored if event["node"] in nodes(names)}
 
 
 def removals(run, line):

@@ -3,7 +3,7 @@
 import re
 
 from tests.report.timeline_oracle.known_run import who, within
-from tests.report.timeline_oracle.sentences import is_span, nodes, sentence
+from tests.report.timeline_oracle.sentences import check_line, is_span, nodes, sentence
 
 
 @sentence(r"(n\d) begins (T\d+) with NODES")
@@ -105,10 +105,10 @@ def abort_on_an_inquiry(run, line, name, node, src):
 
 
 @sentence(
-    r"(\d+) transactions: (\d+) commit, (\d+) abort(?:, (\d+) cannot begin)?"
-    r"(?: \((\d+) lock conflicts?\)| \(.*\))?"
+    r"(\d+) transactions: (\d+) commit, (\d+) abort"
+    r"(?: \((\d+) lock conflicts?\)| \(([^;]*)\))?(?:, (\d+) cannot begin)?"
 )
-def counted_outcomes(run, line, total, commits, aborts, refused, conflicts):
+def counted_outcomes(run, line, total, commits, aborts, conflicts, reason, refused):
     first = {}
     for one in sorted(
         run.observed("Decided") + run.observed("Voted", yes=False), key=lambda o: o["t"]
@@ -119,6 +119,22 @@ def counted_outcomes(run, line, total, commits, aborts, refused, conflicts):
     assert int(total) == len(outcomes) + int(refused or 0)
     no_votes = [one for one in within(line, first.values()) if one["$"] == "Voted"]
     assert not conflicts or int(conflicts) == sum(bool(locks_in_the_way(run, v)) for v in no_votes)
+    for one in within(line, first.values()):
+        if reason and not one.get("commit"):
+            (began,) = run.observed("Began", tx=one["tx"])
+            name = f"T{began['step']['operation'] + 1}"
+            check_line(run, line._replace(text=f"{name} aborts: {reason}"))
+
+
+@sentence(r"(\d+) transactions cannot begin: NODES (?:is|are) down")
+def counted_refusals_to_begin(run, line, count, names):
+    refused = [
+        node
+        for at, node, _ in run.invocations
+        if line.from_us <= at <= line.to_us
+        if run.is_down(node, {"id": sum(event["t"] <= at for event in run.events)})
+    ]
+    assert (int(count), nodes(names)) == (len(refused), {*refused})
 
 
 def doubts_about(run, text):

@@ -9,13 +9,13 @@ class Cause(Struct, frozen=True, omit_defaults=True):
     """Why a node waited, suspected or refused, as far as the trace proves it.
 
     Attributes:
-        kind: ``waiting``, ``no-majority``, ``false-suspicion``, ``no-vote``, ``refused-vote`` or
-            ``refused-append``.
+        kind: ``waiting``, ``no-majority``, ``false-suspicion``, ``no-vote``, ``refused-vote``,
+            ``ignored-vote`` or ``refused-append``.
         reason: Why nothing came from ``peer``: ``down``, ``paused``, ``slow``, ``not-sent``,
             ``dropped``, ``in-transit`` or ``received``, if a message did arrive. For a refusal,
             the rule: ``locked``, ``stale-term``, ``already-voted``, ``log-behind``,
-            ``missing-entry`` or ``conflicting-entry``. For ``no-majority``: ``disconnected``,
-            ``deaf-leader`` or ``disk``.
+            ``missing-entry`` or ``conflicting-entry``. For ``ignored-vote``: ``leads`` or
+            ``hears-leader``. For ``no-majority``: ``disconnected``, ``deaf-leader`` or ``disk``.
         text: The cause in words.
         node: The node that waited, suspected or refused.
         peer: The node that it waited for, suspected or refused; empty if any node would do.

@@ -30,6 +30,8 @@ class _Delta(TypedDict, total=False):
     voted_for: Any
     log: Any
     locks: Any
+    role: Any
+    leader: Any
 
 
 class _Change(TypedDict, total=False):
@@ -55,10 +57,22 @@ class _Log(NamedTuple):
 
 
 def find_refusals(
-    steps: Iterable[Event], lines: Iterable[bytes], initial_states: Callable[[], _Fields]
+    steps: Iterable[Event],
+    lines: Iterable[bytes],
+    initial_states: Callable[[], _Fields],
+    *,
+    is_bundled: bool = False,
 ) -> dict[int, Cause]:
-    """Explain the refusals among some steps, by event id. ``lines`` are the trace's events."""
-    refusals = {step["id"]: step for step in steps if _refuses_sender(step) or _votes_no(step)}
+    """Explain the refusals among some steps, by event id. ``lines`` are the trace's events.
+
+    If the protocol ``is_bundled``, a request for a vote that gets no answer counts as well. Only
+    ``sticky_leader`` makes the bundled Raft ignore one, whereas a subclass may have other reasons.
+    """
+    refusals = {
+        step["id"]: step
+        for step in steps
+        if _refuses_sender(step) or _votes_no(step) or (is_bundled and _ignores_candidate(step))
+    }
     if not refusals:
         return {}
     nodes = {step["node"] for step in refusals.values()}
@@ -72,7 +86,12 @@ def find_refusals(
         step = refusals.get(change["id"])
         if step is None:
             continue
-        explain = _find_lock if _votes_no(step) else _find_raft_rule
+        if _votes_no(step):
+            explain = _find_lock
+        elif _refuses_sender(step):
+            explain = _find_raft_rule
+        else:
+            explain = _find_live_leader
         # Users' messages and fields may have these names, and values of any other shape.
         with suppress(AttributeError, LookupError, SyntaxError, TypeError, ValueError):
             if cause := explain(step, replay.fields(step["node"])):
@@ -99,6 +118,26 @@ def _votes_no(step: Event) -> bool:
             case {"$": "Voted", "yes": False}:
                 return True
     return False
+
+
+def _ignores_candidate(step: Event) -> bool:
+    match step.get("value"):
+        case {"$": "RequestVote"}:
+            return not step.get("effects") and not step.get("delta")
+    return False
+
+
+def _find_live_leader(step: Event, state: _Fields) -> Cause | None:
+    """Find the leader for whose sake a server withholds its vote."""
+    if state["role"] == "leader":
+        reason = "leads"
+        text = "it still leads"
+    elif state["leader"] is not None:
+        reason = "hears-leader"
+        text = f"it still hears the leader {state['leader']}"
+    else:  # with lease reads, a server that has just started withholds its vote too
+        return None
+    return Cause("ignored-vote", reason, text, step["node"], step["src"], step["id"])
 
 
 def _find_lock(step: Event, state: _Fields) -> Cause | None:

@@ -13,6 +13,7 @@ from splitbrain.sim.node_lists import format_nodes as format_nodes
 T = TypeVar("T")
 K = TypeVar("K")
 TEXT_WIDTH = 80
+_WRAPPED_WIDTH = 200  # fits the three rows of an entry, beside its times
 
 
 @dataclass(slots=True, eq=False)
@@ -72,6 +73,14 @@ def nodes_of(facts: Iterable[Fact]) -> tuple[str, ...]:
 def first_fitting(*texts: str) -> str:
     """Return the first wording that fits a line, or else the last."""
     return next((text for text in texts if len(text) <= TEXT_WIDTH), texts[-1])
+
+
+def first_wrapping(*texts: str) -> str:
+    """Return the first wording that fits an entry once it is wrapped, or else the last.
+
+    Use this instead of `first_fitting` if the shorter wordings leave out why something happened.
+    """
+    return next((text for text in texts if len(text) <= _WRAPPED_WIDTH), texts[-1])
 
 
 def joined(facts: Iterable[Fact]) -> str:

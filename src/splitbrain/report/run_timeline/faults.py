@@ -14,6 +14,7 @@ from splitbrain.report.number_format import duration
 from splitbrain.report.run_timeline.facts import (
     Fact,
     first_fitting,
+    first_wrapping,
     format_nodes,
     format_range,
     format_repeats,
@@ -333,7 +334,7 @@ def _describe_exits(facts: Sequence[Fact]) -> str:
         f"{with_verb(nodes_of(same), 'exits', 'exit')} with status {status}{format_repeats(same)}"
         for status, same in group_by(facts, lambda fact: fact.data).items()
     )
-    return first_fitting(
+    return first_wrapping(
         listed, with_verb(nodes_of(facts), "exits", "exit") + format_repeats(facts)
     )
 

@@ -13,6 +13,8 @@ from splitbrain._runtime.text import pluralize
 from splitbrain.report.run_timeline.facts import (
     Fact,
     first_fitting,
+    first_wrapping,
+    format_nodes,
     group_by,
     joined,
     nodes_of,
@@ -146,10 +148,16 @@ def leader_facts(
         )
         is_renewed = tenure.to_us > tenure.from_us and (tenure.node, tenure.to_us) in starts
         if tenure.ended == "stepped down" and not is_renewed:
-            text = _describe_step_down(
-                tenure, demotions.get((tenure.node, tenure.to_us)), term_word
+            demotion = demotions.get((tenure.node, tenure.to_us))
+            yield Fact(
+                tenure.to_us,
+                "leader",
+                _describe_leaders,
+                nodes,
+                _describe_step_down(tenure, demotion, term_word),
+                key=tenure.to_us,
+                data=demotion and demotion.timer,
             )
-            yield Fact(tenure.to_us, "leader", _describe_leaders, nodes, text, key=tenure.to_us)
 
 
 def _describe_step_down(tenure: Leadership, demotion: RoleChange | None, term_word: str) -> str:
@@ -190,12 +198,17 @@ def _leads(tenure: Leadership, term_word: str) -> str:
 
 def _describe_leaders(facts: Sequence[Fact]) -> str:
     won = [fact for fact in facts if fact.label]  # a step-down has no label
-    if not won:
-        if len(facts) == 1:
-            return facts[0].text
-        return with_verb(nodes_of(facts), "steps down", "step down")
-    count = f"{pluralize(len(won), 'election')}; after the last, {won[-1].text}"
-    return first_fitting(joined(facts), joined(won), count)
+    if len(facts) == 1:
+        return facts[0].text
+    if won:
+        count = f"{pluralize(len(won), 'election')}; after the last, {won[-1].text}"
+        brief = first_fitting(joined(facts), joined(won), count)
+    else:
+        brief = with_verb(nodes_of(facts), "steps down", "step down")
+    # An election explains why the old leader steps down. Nothing else shows a lost quorum.
+    if any(fact.data == _CHECK_QUORUM_TIMER for fact in facts):
+        return first_wrapping(joined(facts), brief)
+    return brief
 
 
 def election_facts(
@@ -237,7 +250,7 @@ def _has_won(change: RoleChange, following: RoleChange | None) -> bool:
 
 
 def _refusal_facts(record: RunRecord, candidacies: Container[tuple[str, int]]) -> Iterator[Fact]:
-    """Yield the votes that a voting rule denied to ``candidacies``, which are (node, term)."""
+    """Yield the votes that were refused or withheld from ``candidacies``, each a (node, term)."""
     requests = {}
     for event in record.events_with(b'"last_log_term":'):  # a field of a vote request
         if event["kind"] != "message" or not isinstance(event["value"], dict):
@@ -247,9 +260,22 @@ def _refusal_facts(record: RunRecord, candidacies: Container[tuple[str, int]]) -
             requests[event["id"]] = event
     for event_id, cause in record.refusals(requests.values()).items():
         at_us = requests[event_id]["t"]
-        yield Fact(
-            at_us, "election", _describe_refusals, (cause.node,), is_minor=True, causes=(cause,)
-        )
+        describe = _describe_ignored if cause.kind == "ignored-vote" else _describe_refusals
+        yield Fact(at_us, "election", describe, (cause.node,), is_minor=True, causes=(cause,))
+
+
+def _describe_ignored(facts: Sequence[Fact]) -> str:
+    clauses = []
+    for reason, same in group_by(facts, lambda fact: fact.causes[0].reason).items():
+        voters = nodes_of(same)
+        candidates = format_nodes(fact.causes[0].peer for fact in same)
+        if reason == "leads":
+            why = "it still leads" if len(voters) == 1 else "they still lead"
+        else:
+            why = "it still hears the leader" if len(voters) == 1 else "they still hear the leader"
+        who = with_verb(voters, "ignores", "ignore")
+        clauses.append(f"{who} the vote requests of {candidates}: {why} (sticky_leader)")
+    return "; ".join(clauses)
 
 
 def _describe_refusals(facts: Sequence[Fact]) -> str:

@@ -246,7 +246,8 @@ class RunRecord:
 
     def refusals(self, steps: Iterable[dict[str, Any]]) -> dict[int, Cause]:
         """Return the causes of the refusals among some steps, by event id."""
-        return find_refusals(steps, islice(self.lines(), 1, None), self.initial_states)
+        lines = islice(self.lines(), 1, None)
+        return find_refusals(steps, lines, self.initial_states, is_bundled=self.is_bundled)
 
     def events_with(self, *texts: bytes) -> Iterator[dict[str, Any]]:
         """Yield the events whose JSON contains any of the texts."""

@@ -17,6 +17,7 @@ from splitbrain.report.run_timeline.facts import (
     TEXT_WIDTH,
     Fact,
     first_fitting,
+    first_wrapping,
     format_lengths,
     format_nodes,
     format_range,
@@ -39,6 +40,7 @@ if TYPE_CHECKING:
 
 _LONG_DOUBT = 3
 """A period in doubt is notable if it lasts more than this many round trips."""
+_MAX_LISTED_OUTCOMES = 3
 
 
 class _Resolution(NamedTuple):
@@ -495,25 +497,38 @@ def _describe_outcomes(facts: Sequence[Fact]) -> str:
     if len(facts) == 1:
         return facts[0].text
     counts = Counter(fact.label for fact in facts)
-    total = f"{len(facts)} transactions: {counts['commit']} commit, {counts['abort']} abort"
+    if counts["refused"] == len(facts):
+        who = with_verb(nodes_of(facts), "is", "are")
+        return f"{len(facts)} transactions cannot begin: {who} down"
+    aborts = [fact for fact in facts if fact.label == "abort"]
+    total = f"{len(facts)} transactions: {counts['commit']} commit, {len(aborts)} abort"
+    reasons = {fact.data for fact in aborts}
+    has_one_reason = len(reasons) == 1 and all(reasons)
+    if has_one_reason:
+        total += f" ({aborts[0].data})"
+    elif locked := sum(bool(fact.causes) for fact in aborts):
+        total += f" ({pluralize(locked, 'lock conflict')})"
     if counts["refused"]:
         total += f", {counts['refused']} cannot begin"
-    reasons = {fact.data for fact in facts if fact.label == "abort"}
-    details: list[str] = []
-    if len(reasons) == 1 and all(reasons) and not counts["refused"]:
-        details.extend(reasons)
-    if locked := sum(bool(fact.causes) for fact in facts):
-        details.append(pluralize(locked, "lock conflict"))
-    total = first_fitting(*(f"{total} ({detail})" for detail in details), total)
-    return first_fitting(joined(facts), total) if len(facts) < 4 else total
+    if len(facts) > _MAX_LISTED_OUTCOMES:
+        return total
+    if len(reasons) > 1:  # the total gives none of them
+        return first_wrapping(joined(facts), total)
+    return first_fitting(joined(facts), total)
 
 
 def _describe_conflicts(facts: Sequence[Fact]) -> str:
-    return first_fitting(joined(facts), f"{facts[0].text}; {len(facts) - 1} more such conflicts")
+    return _join_or_count(facts, f"{facts[0].text}; {len(facts) - 1} more such conflicts")
 
 
 def _describe_no_votes(facts: Sequence[Fact]) -> str:
-    return first_fitting(joined(facts), f"no votes on {len(facts)} undecided transactions")
+    return _join_or_count(facts, f"no votes on {len(facts)} undecided transactions")
+
+
+def _join_or_count(facts: Sequence[Fact], count: str) -> str:
+    if any(fact.causes for fact in facts):
+        return first_wrapping(joined(facts), count)
+    return first_fitting(joined(facts), count)
 
 
 def _format_names(facts: Sequence[Fact]) -> str:
@@ -540,7 +555,7 @@ def _describe_unasked(facts: Sequence[Fact]) -> str:
         f"{format_nodes(nodes_of(same))} never asked {voter}, which knew the outcome"
         for voter, same in group_by(facts, lambda fact: fact.text).items()
     ]
-    return first_fitting("; ".join(clauses), clauses[0])
+    return first_wrapping("; ".join(clauses), clauses[0])
 
 
 def _describe_resolutions(facts: Sequence[Fact]) -> str:
