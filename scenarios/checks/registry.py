@@ -12,7 +12,12 @@ from splitbrain.scenarios.checks.command_inputs import lacks_watch_keys
 from splitbrain.scenarios.checks.definition import Check, Parameters, display_name, monitor_key
 from splitbrain.scenarios.checks.failovers import COMMIT_MONITOR, CommitMonitor
 from splitbrain.scenarios.checks.leadership import ROLE_MONITOR, RoleMonitor
-from splitbrain.scenarios.checks.rumor_traffic import RUMOR_TRAFFIC, RumorTraffic
+from splitbrain.scenarios.checks.rumor_traffic import (
+    RUMOR_TRAFFIC,
+    SPREAD_COST,
+    RumorTraffic,
+    SpreadCost,
+)
 from splitbrain.scenarios.checks.search_budget import DEFERRAL, Deferral
 from splitbrain.scenarios.checks.standings import STANDING_MONITOR, StandingMonitor
 from splitbrain.scenarios.checks.user_functions import RunFunction
@@ -67,6 +72,7 @@ def attach(cluster: Cluster, scenario: Scenario) -> dict[str, Any]:
             monitors.setdefault(display_name(spec.id, spec.parameters), monitor)  # for reports
     if is_described:
         monitors[COMMIT_MONITOR] = CommitMonitor(cluster)
+        monitors[SPREAD_COST] = SpreadCost(cluster)
     return monitors
 
 

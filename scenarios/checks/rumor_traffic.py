@@ -1,4 +1,4 @@
-"""Counts the messages that carry each rumor, which Demers et al. call its traffic."""
+"""Counts the messages that rumors cost: those that carry each, and all until they have spread."""
 
 from __future__ import annotations
 
@@ -7,13 +7,16 @@ from collections.abc import Iterator, Mapping
 from dataclasses import fields, is_dataclass
 from typing import TYPE_CHECKING
 
-from splitbrain.protocols.contract import field_of
+from splitbrain.protocols.contract import field_of, kind_of
 
 if TYPE_CHECKING:
+    from splitbrain.scenarios.runs.result import RunResult
     from splitbrain.sim.cluster import Cluster
 
 RUMOR_TRAFFIC = "rumor-traffic"
 """The key of a run's `RumorTraffic` in ``RunResult.attached``."""
+SPREAD_COST = "spread-cost"
+"""The key of its `SpreadCost`."""
 
 
 class RumorTraffic:
@@ -25,6 +28,38 @@ class RumorTraffic:
 
     def _count(self, src: str, dst: str, message: object) -> None:
         self.messages.update(set(_strings_and_numbers(field_of(message, "rumors", message))))
+
+
+class SpreadCost:
+    """Counts all messages from the start of the first rumor until the latest arrival of any."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.messages = 0
+        self._network = cluster.network
+        self._sent_before = 0
+        self._arrivals: set[tuple[str, str]] = set()
+        cluster.observers.append(self._note_arrival)
+
+    def _note_arrival(self, at_us: int, node: str, observation: object) -> None:
+        if kind_of(observation) != "Learned":
+            return
+        if not self._arrivals:
+            self._sent_before = self._network.sent
+        arrival = node, str(field_of(observation, "rumor", None))
+        if arrival not in self._arrivals:  # a node that has lost its disk learns a rumor again
+            self._arrivals.add(arrival)
+            self.messages = self._network.sent - self._sent_before
+
+
+def never_stops(run: RunResult) -> bool:
+    """Return whether a run's gossip would go on sending, however long the run lasted."""
+    from splitbrain.protocols.dissemination.rumor import RumorMongering
+
+    processes = (node.process for node in run.cluster.nodes.values())
+    if sites := [process for process in processes if isinstance(process, RumorMongering)]:
+        # A site that pulls keeps asking for rumors after it has lost interest in its own.
+        return any(site.k is None or site.mode != "push" for site in sites)
+    return not any(kind_of(seen) == "Removed" for _, _, seen, _ in run.observations)
 
 
 def _strings_and_numbers(value: object) -> Iterator[str]:

@@ -12,13 +12,19 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain.protocols.contract import kind_of
 from splitbrain.protocols.detectors.heartbeat import Expire
+from splitbrain.protocols.machines import COMMANDS, is_read_only
 from splitbrain.scenarios.checks.checker_inputs import detector_names, is_bundled
 from splitbrain.scenarios.checks.contracts import METRIC_CONTRACTS, is_measurable
 from splitbrain.scenarios.checks.failovers import failover_times_us
 from splitbrain.scenarios.checks.leadership import ROLE_MONITOR
 from splitbrain.scenarios.checks.metrics import METRICS, detector_records
+from splitbrain.scenarios.checks.rumor_traffic import SPREAD_COST
 from splitbrain.scenarios.runs.measures import DETECTORS, MEASURED_FAMILIES, measures_from
-from splitbrain.sim.check.availability import first_fault_us
+from splitbrain.sim.check.availability import (
+    first_fault_us,
+    latency_percentiles,
+    to_client_operations,
+)
 from splitbrain.sim.check.elections import BECAME, Elections
 from splitbrain.sim.check.qos import count_detections_and_mistakes
 
@@ -34,10 +40,24 @@ def measures_of(run: RunResult) -> dict[str, float]:
     for family in MEASURED_FAMILIES:
         metrics[family] = run.metrics.get(family) or _compute(run, family, emitted)
     metrics["failovers"] = {"lengths_us": failover_times_us(run)}
+    metrics["latencies"] = _read_and_write_latencies(run)
+    if cost := run.attached.get(SPREAD_COST):
+        metrics["spread"] = {"rumors": metrics["gossip"], "messages": cost.messages}
     measures = measures_from(metrics)
     if measures.get("unavailable_s") == 0 and _lacks_typical_latency(run):
         del measures["unavailable_s"]
     return measures
+
+
+def _read_and_write_latencies(run: RunResult) -> dict[str, float | None]:
+    """Return the median latencies of the bundled state machines' commands, in µs."""
+    commands = [request for request in run.history if isinstance(request.call, COMMANDS)]
+    reads = [request for request in commands if is_read_only(request.call)]
+    writes = [request for request in commands if not is_read_only(request.call)]
+    return {
+        "read_us": latency_percentiles(to_client_operations(reads))["p50"],
+        "write_us": latency_percentiles(to_client_operations(writes))["p50"],
+    }
 
 
 def _lacks_typical_latency(run: RunResult) -> bool:

@@ -33,6 +33,8 @@ class Measure:
         text: Its definition, for the manual.
         formula: Computes it from the family, with times in µs.
         is_main: Whether a sweep shows it unasked.
+        replaces: The main measure in whose place a sweep shows it, where that one would mislead.
+            Otherwise only its full name selects it.
     """
 
     name: str
@@ -42,6 +44,7 @@ class Measure:
     text: str
     formula: Callable[[_Family], float | None] | None = None
     is_main: bool = True
+    replaces: str = ""
 
     @property
     def family(self) -> str:
@@ -50,6 +53,8 @@ class Measure:
 
     def is_selected_by(self, word: str) -> bool:
         """Return whether ``word`` is the family, or consists of whole words of the name."""
+        if self.replaces:  # a program that asks for `latency` relies on the columns that it gets
+            return word == self.name
         return word == self.family or f"_{word}_" in f"_{self.name}_"
 
     def read(self, metrics: Mapping[str, Any]) -> float | None:
@@ -92,6 +97,11 @@ def _spread_time_us(rumors: _Family) -> float | None:
     if _reached_share(rumors) != 1:  # a rumor that dies out early must not look fast
         return None
     return float(max(rumor["t_last"] for rumor in rumors.values()))
+
+
+def _messages_to_spread(spread: _Family) -> float | None:
+    has_reached_all = spread["rumors"] and _reached_share(spread["rumors"]) == 1
+    return spread["messages"] if has_reached_all else None
 
 
 def _succeeded_share(operations: _Family) -> float | None:
@@ -293,6 +303,36 @@ _TABLE = (
         "count",
         "network.sent",
         "All messages that nodes and clients sent, including those that were lost.",
+    ),
+    Measure(
+        "messages_to_spread",
+        "messages to reach all live nodes",
+        "count",
+        "spread",
+        "All messages sent from the start of the first rumor to the last arrival of any. It has no "
+        "value if a rumor misses a node that is up at the end.",
+        _messages_to_spread,
+        is_main=False,
+        replaces="messages",
+    ),
+    Measure(
+        "write_latency_s",
+        "median write latency",
+        "s",
+        "latencies.write_us",
+        "Median duration of the successful commands that may change a bundled state machine, such "
+        "as `Put` and `Cas`.",
+        is_main=False,
+        replaces="median_latency_s",
+    ),
+    Measure(
+        "read_latency_s",
+        "median read latency",
+        "s",
+        "latencies.read_us",
+        "The same for the commands that only read, such as `Get`.",
+        is_main=False,
+        replaces="median_latency_s",
     ),
 )
 MEASURES: Mapping[str, Measure] = {measure.name: measure for measure in _TABLE}

@@ -170,7 +170,9 @@ def test_a_run_and_a_sweep_have_the_values_worked_out_by_hand(case):
 
 def test_every_measure_has_a_case():
     tested = {name.removeprefix("fixed_") for _, expected in CASES.values() for name in expected}
-    assert tested >= MEASURES.keys() - {"failover_time_s"}  # that is in test_failovers.py
+    tested.add("failover_time_s")  # in test_failovers.py
+    tested |= {"messages_to_spread", "write_latency_s", "read_latency_s"}  # test_default_columns.py
+    assert tested >= MEASURES.keys()
 
 
 def test_a_detector_that_never_detects_has_no_detection_time():

@@ -30,6 +30,20 @@ def row(job=0, settings=None, measures=MEASURES, **metrics):
     return {**fields, "measures": measures, "metrics": metrics}
 
 
+SUBSTITUTES = {"messages_to_spread": 20, "write_latency_s": 0.02, "read_latency_s": 0.002}
+
+
+def test_measure_that_would_mislead_gives_way_only_in_the_default_columns():
+    rows = [row(measures=MEASURES | SUBSTITUTES)]
+    endless = [*rows, rows[0] | {"never_stops": True}]
+    assert choose_shown(rows) == ["write_latency_s", "read_latency_s", "messages"]
+    assert choose_shown(endless) == ["write_latency_s", "read_latency_s", "messages_to_spread"]
+    for wanted in ([], ["latency"], ["messages"], ["operations"]):
+        assert choose_fixed_panels(endless, wanted) == choose_fixed_panels([row()], wanted)
+    (before,), (after,) = records([row()]), records(rows)
+    assert [*after.items()][: len(before)] == [*before.items()]
+
+
 @pytest.mark.parametrize(
     ("wanted", "shown"),
     [

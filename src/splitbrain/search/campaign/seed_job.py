@@ -182,6 +182,7 @@ class SeedJob:
             )
 
     def _run(self, scenario: Scenario, seed: int, probe: Probe) -> Row:
+        from splitbrain.scenarios.checks.rumor_traffic import never_stops
         from splitbrain.scenarios.checks.run_measures import detection_overrun_us
         from splitbrain.scenarios.runner import run_scenario
         from splitbrain.search.campaign.inspection_plans import plan_inspection
@@ -209,6 +210,8 @@ class SeedJob:
                 row["measures"] = run.measures
                 if overrun_us := detection_overrun_us(run):
                     row["detection_overrun_us"] = overrun_us
+                if "reached_share" in row["measures"] and never_stops(run):
+                    row["never_stops"] = True
         else:
             row = {**exception_fields(run.error), "faults": faults_of(run.usage, run.fault_records)}
         return row if plan is None else {**row, "inspection_plan": plan}

@@ -55,6 +55,7 @@ Progress = Callable[[int, int], None]
 MAX_SWEEP_RUNS = 100_000
 ROW_FIELDS = (
     *("seed", "verdict", "why", "metrics", "drawn", "measures", "detection_overrun_us"),
+    "never_stops",
     *(
         "failures",
         "undecided",

@@ -166,13 +166,30 @@ def choose_shown(rows: Iterable[Row], wanted: Sequence[str] = ()) -> list[str]:
     if wanted:
         return choose_metrics(rows, wanted)
     keys = {str(key): key.measure for key in _informative_measures(rows)}
-    main = [key for key, measure in keys.items() if measure.is_main]
+    misleading = _misleading_measures(rows)
+    main = []
+    for key, measure in keys.items():
+        if key in misleading:
+            main += [other for other in keys if keys[other].replaces == key]
+        elif measure.is_main:
+            main.append(key)
     if _LEADERLESS in keys:
         # The cost of a leader change comes first. If no run measures it, the election time does.
         first = [key for key in _LEADER_CHANGE_COSTS if key in keys]
         first = first or [key for key in keys if key == "election_time_s"]
         main = list(dict.fromkeys((*first, *main)))
     return [*_own_metrics(rows), *main]
+
+
+def _misleading_measures(rows: Sequence[Row]) -> list[str]:
+    """Return the main measures that would not answer the question of this sweep."""
+    misleading = []
+    if any(row.get("never_stops") for row in rows):
+        misleading.append("messages")  # the total grows with the length of the run
+    # Reads need no fsync, so the median of a mix jumps between the two kinds from seed to seed.
+    if {"read_latency_s", "write_latency_s"} <= set(available_measures(rows)):
+        misleading.append("median_latency_s")
+    return misleading
 
 
 def choose_fixed_panels(rows: Sequence[Row], wanted: Sequence[str] = ()) -> list[str]:
@@ -260,6 +277,8 @@ def _alternatives(wanted: str, rows: Sequence[Row]) -> str:
 
 def other_metrics_hint(rows: Iterable[Row], shown: Sequence[str]) -> str:
     """Return a hint at the measures that are not shown, or an empty string if there are none."""
-    keys = _informative_measures(list(rows))
-    others = [str(key) for key in keys if not key.measure.is_main and str(key) not in shown]
+    rows = list(rows)
+    by_default = choose_shown(rows)
+    keys = [str(key) for key in _informative_measures(rows)]
+    others = [key for key in keys if key not in by_default and key not in shown]
     return f"more with --metric: {', '.join(others)}" if others else ""
