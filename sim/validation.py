@@ -158,11 +158,15 @@ def did_you_mean(name: object, known: Iterable[str]) -> str:
 
 
 def unknown_name_error(
-    name: object, known: Iterable[str], what: str, path: Path = ()
+    name: object, known: Iterable[str], what: str, path: Path = (), *, lists_all: bool = False
 ) -> FieldError:
-    """Build the error for a `name` that is not in `known`; `what` describes the valid names."""
+    """Build the error for a `name` that is not in `known`; `what` describes the valid names.
+
+    It lists the first 20, which show the pattern of names such as nodes, unless it `lists_all`.
+    """
     names = tuple(known)
-    listed = ", ".join(names[:20]) + (", ..." if len(names) > 20 else "")
+    shown = names if lists_all or len(names) <= 20 else (*names[:20], "...")
+    listed = ", ".join(shown)
     return FieldError(
         name, f"{what}: {listed or 'none'}", path=path, hint=did_you_mean(name, names)
     )

@@ -71,7 +71,8 @@ def read_named(
     for key, value in raw.items():
         spelled = field_name(str(key), accepted)
         if spelled is None:
-            error = unknown_name_error(key, map(written_name, standard.values()), what, (str(key),))
+            names = map(written_name, standard.values())
+            error = unknown_name_error(key, names, what, (str(key),), lists_all=True)
             as_time = f"write {written_name(str(key))}: with a duration" if key in accepted else ""
             why = as_time or hint(str(key)) or error.hint
             errors.append(FieldError(key, error.allowed, path=error.path, hint=why))

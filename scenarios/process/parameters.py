@@ -149,7 +149,11 @@ def by_kind(kinds: Kinds, raw: object, read: Callable[[Kind, object], T]) -> lis
     common = {key: value for key, value in raw.items() if key not in keys_of}
     known = dict.fromkeys((*keys_of, *chain(*keys_of.values())))
     what = "a node kind or a parameter name"
-    errors = [unknown_name_error(key, known, what, (key,)) for key in common if key not in known]
+    errors = [
+        unknown_name_error(key, known, what, (key,), lists_all=True)
+        for key in common
+        if key not in known
+    ]
     taken_by_classes = [
         key
         for key in _YIELDING_KEYS

@@ -56,13 +56,18 @@ def bare_names(protocol: Protocol, written: object = None) -> dict[str, str]:
     }
 
 
+def allowed_bare_names(kinds: Kinds | None, parameters: Mapping[str, Any]) -> dict[str, str]:
+    """Return the `bare_names` that a scenario may add to its ``parameters``."""
+    if kinds is None or kinds.named or "detectors" in parameters:
+        return {}
+    return bare_names(kinds.each[0].protocol)
+
+
 def written_bare_names(kinds: Kinds | None, parameters: object) -> dict[str, str]:
     """Return the `bare_names` that are keys of a scenario's ``parameters``."""
-    if kinds is None or kinds.named or not isinstance(parameters, Mapping):
+    if not parameters or not isinstance(parameters, Mapping):
         return {}
-    if not parameters or "detectors" in parameters:
-        return {}
-    known = bare_names(kinds.each[0].protocol)
+    known = allowed_bare_names(kinds, parameters)
     return {name: known[name] for name in parameters if name in known}
 
 

@@ -63,6 +63,7 @@ from splitbrain.scenarios.reading.scalar_fields import (
     parse_text,
     parse_title,
 )
+from splitbrain.scenarios.reading.unknown_parameters import with_alternatives
 from splitbrain.scenarios.releases import CURRENT, Release, parse_release
 from splitbrain.scenarios.runs.fault_targets import inferred_roles
 from splitbrain.scenarios.runs.fitting_record import FITTED, parse_fitting
@@ -142,7 +143,8 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
         "disk_sync": fields.read_optional("disk", parse_disk, None),
     }
     context = _read_context(fields)
-    if bare := written_bare_names(context.right, raw.get("parameters")):
+    written_parameters = raw.get("parameters")
+    if bare := written_bare_names(context.right, written_parameters):
         raw = {**raw, "parameters": nest(raw["parameters"], bare)}
         fields.value = {**fields.value, "parameters": raw["parameters"]}
     release = values["release"] or CURRENT  # None if it is invalid
@@ -174,7 +176,11 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
     # Decide this here, because a campaign or a replay drops the metrics, and must end alike.
     is_measured = bool(values["metrics"] or values["sometimes"])
     values["ends_early"] = fields.read_optional(ENDS_EARLY, parse_flag, False) and not is_measured
-    fields.errors[:] = [at_bare_name(one, bare) for error in fields.errors for one in error.errors]
+    fields.errors[:] = [
+        at_bare_name(with_alternatives(one, context.right, written_parameters), bare)
+        for error in fields.errors
+        for one in error.errors
+    ]
     fields.raise_errors()
     assert context.right is not None and context.topology is not None
     assert nodes is not None and duration_us is not None

@@ -19,6 +19,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from copy import deepcopy
 from difflib import get_close_matches
+from itertools import chain
 from typing import Any
 
 from splitbrain._runtime.parameters import key_aliases
@@ -259,6 +260,8 @@ def _resolve_segment(raw: Raw, container: Any, path: Path, step: str) -> str | i
         raise FieldError(step, "a list index after a dot", path=(*path, step), hint=hint)
     names = dict.fromkeys((*container, *known))
     if path == ("parameters",):
+        of_detectors = chain(*_detector_parameters(raw).values())
+        names |= {name: None for name in of_detectors if _detector_path(raw, name)}
         nested_paths = [one for one in _paths_ending_in(raw, step) if one.startswith("parameters.")]
         if nested_paths:
             hint = f"write {' or '.join(dict.fromkeys(nested_paths))}"
@@ -271,7 +274,8 @@ def _resolve_segment(raw: Raw, container: Any, path: Path, step: str) -> str | i
         hint = "jitter is part of the latency: give link.latency a range, such as 10ms..50ms"
         raise FieldError(step, "a key of a scenario or its link", path=(*path, step), hint=hint)
     where = format_field_path(path) or "a scenario"
-    error = unknown_name_error(step, names, f"the keys of {where}", (*path, step))
+    what = f"the keys of {where}"
+    error = unknown_name_error(step, names, what, (*path, step), lists_all=path == ("parameters",))
     if not (path or error.hint):
         hint = f"or a link setting or parameter: {', '.join(_bare_names(raw))}"
         raise FieldError(step, error.allowed, path=(step,), hint=hint)

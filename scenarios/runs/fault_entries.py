@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 
 from splitbrain.sim.faults.faults import Fault
 from splitbrain.sim.faults.plan import Plan
+from splitbrain.sim.faults.targets import is_baseline
 from splitbrain.sim.faults.usage import Usage
 from splitbrain.sim.units import format_duration
 
@@ -38,7 +39,8 @@ class FaultEntry:
     @property
     def is_required(self) -> bool:
         """Whether the run is inconclusive unless the entry has acted."""
-        return self.is_listed and not self.first.fault.optional
+        fault = self.first.fault
+        return self.is_listed and not fault.optional and not is_baseline(fault)
 
 
 def group_by_entry(

@@ -1,4 +1,4 @@
-"""The fault targets that only a scenario can resolve: its node kinds, and ``coordinator``."""
+"""The fault targets that only a scenario can resolve: node kinds, and roles in a transaction."""
 
 from __future__ import annotations
 
@@ -8,26 +8,41 @@ from functools import partial
 from splitbrain.protocols.contract import declaration_of
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.process.class_loading import is_bundled_protocol
 from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.sim.faults.target_resolver import TargetRules
 
 COORDINATOR = "coordinator"
+PARTICIPANT = "participant"
 
 
 def inferred_roles(kinds: Kinds | None) -> tuple[str, ...]:
-    """Return ``coordinator`` for a commit protocol that does not define that name itself."""
+    """Return those of a commit protocol's two roles that it does not define itself."""
     if kinds is None or not any("Began" in declaration_of(cls).emits for cls in kinds.classes):
         return ()
-    return () if COORDINATOR in (*kinds.roles, *kinds.named) else (COORDINATOR,)
+    defined = [*kinds.roles, *kinds.named]
+    if kinds.has_open_roles:  # then `{role: participant}` is a value of the field `role`
+        defined.append(PARTICIPANT)
+    return tuple(role for role in (COORDINATOR, PARTICIPANT) if role not in defined)
+
+
+def _shards(scenario: Scenario) -> Sequence[NodeId]:
+    process = scenario.maker()(scenario.nodes[0])
+    shards = getattr(process, "shards", ()) if is_bundled_protocol(type(process)) else ()
+    return shards or scenario.nodes
 
 
 def target_rules(
-    scenario: Scenario, latest_coordinator: Callable[[], NodeId | None]
+    scenario: Scenario,
+    latest_coordinator: Callable[[], NodeId | None],
+    latest_participants: Callable[[], Sequence[NodeId]] = tuple,
 ) -> TargetRules:
     """Return the rules for a run.
 
     ``latest_coordinator`` finds the node that began the run's latest transaction. Until there is
     one, ``coordinator`` is the node of the workload's first operation, as in the timeline.
+    ``latest_participants`` finds that transaction's participants. If it finds none, ``participant``
+    means the parameter ``shards``, or else all nodes. It never includes the coordinator.
     """
 
     def find_coordinator() -> list[NodeId]:
@@ -35,11 +50,17 @@ def target_rules(
         node = latest_coordinator() or (None if first is None else first.node)
         return [] if node is None else [node]
 
+    def find_participants() -> list[NodeId]:
+        coordinators = groups[COORDINATOR]() if COORDINATOR in groups else find_coordinator()
+        nodes = latest_participants() or _shards(scenario)
+        return [node for node in nodes if node not in coordinators]
+
     groups: dict[str, Callable[[], Sequence[NodeId]]] = {
         kind: partial(tuple, nodes) for kind, nodes in scenario.kinds.named.items()
     }
-    if inferred_roles(scenario.kinds):
-        groups[COORDINATOR] = find_coordinator
+    finders = {COORDINATOR: find_coordinator, PARTICIPANT: find_participants}
+    for role in inferred_roles(scenario.kinds):
+        groups[role] = finders[role]
     release = scenario.release
     return TargetRules(
         groups,

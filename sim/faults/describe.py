@@ -160,7 +160,7 @@ def _format_targets(targets: Targets) -> str:
 
 
 def _are_targets_plural(targets: Targets) -> bool:
-    return len(targets) > 1 or targets[0].count > 1
+    return len(targets) > 1 or targets[0].count != 1
 
 
 def _format_targets_with_verb(targets: Targets, verb: str) -> str:

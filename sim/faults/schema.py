@@ -189,7 +189,7 @@ def nemesis_kind_schema() -> Schema:
 def _target_schema_definitions() -> Schema:
     name: Schema = {"type": "string", "minLength": 1}
     named = [_single_key_schema(kind, name) for kind in ("role", "rack", "zone", "region")]
-    random = _single_key_schema("random", {"type": "integer", "minimum": 1})
+    random = _single_key_schema("random", {"type": "integer", "minimum": 0})
     random["properties"]["role"] = name
     group = {"type": "array", "items": _schema_ref("target"), "minItems": 1, "uniqueItems": True}
     ends = {

@@ -14,6 +14,7 @@ from typing import Any, Literal, cast
 
 from splitbrain.sim.cluster.twins import SUFFIX
 from splitbrain.sim.faults.faults import (
+    Fault,
     Hold,
     Link,
     OneMessage,
@@ -236,7 +237,7 @@ def _share_hint(word: str, total: int) -> str:
 
 def _parse_mapping_target(key: str, name: object, setting: PlanScope) -> Target:
     if key == "random":
-        return Target("random", count=parse_integer(name, minimum=1, maximum=len(setting.nodes)))
+        return Target("random", count=parse_integer(name, minimum=0, maximum=len(setting.nodes)))
     if not isinstance(name, str):
         raise FieldError(name, f"the name of a {key}")
     if key == "role":
@@ -256,6 +257,21 @@ def _parse_role(name: str, setting: PlanScope) -> Target:
     if setting.roles is None or name in setting.roles:
         raise FieldError(name, "a role name: a single word that is not a node id")
     raise unknown_name_error(name, setting.roles, "a role")
+
+
+def is_baseline(fault: Fault) -> bool:
+    """Return whether a fault asks for no node, as ``{random: 0}`` does in a sweep's first row."""
+
+    def is_empty(targets: Targets) -> bool:
+        return bool(targets) and all(target.count == 0 for target in targets)
+
+    if isinstance(fault, Link | Hold | OneMessage | Reset):
+        return is_empty(fault.src) or is_empty(fault.dst)
+    if isinstance(fault, Partition) and fault.shape == "one_way":
+        return any(map(is_empty, fault.groups))
+    if isinstance(fault, Partition):
+        return is_empty(sum(fault.groups, ()))
+    return is_empty(getattr(fault, "targets", ()))
 
 
 def serialize_targets(targets: Targets) -> object:

@@ -16,6 +16,7 @@ from pkgutil import resolve_name
 import click
 import pytest
 
+import splitbrain as sb
 from docs.pictures import (
     ANIMATION,
     ANIMATION_BYTES_MAX,
@@ -109,6 +110,13 @@ def test_guide_property_test_finds_the_seeded_bug(tmp_path: Path) -> None:
     test.write_text(test.read_text().replace('"fuzz-2pc"', f'"fuzz-2pc", {bug}'))
     result = run_pytest(tmp_path, test.name, "--hypothesis-seed=1")
     assert "Property: all nodes that reach a decision" in result.stdout, result.stdout
+
+
+def test_readme_quotes_the_outcome_of_its_transaction(tmp_path: Path) -> None:
+    save_files("README", tmp_path)
+    (quoted,) = re.findall(r'the run prints "(.*?)"', PAGES["README"])
+    run = sb.run(tmp_path / "transfer.yaml")
+    assert quoted in str(run.timeline) and run.verdict.verdict == "ok"
 
 
 def test_readme_is_short() -> None:

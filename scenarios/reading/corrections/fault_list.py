@@ -87,7 +87,7 @@ def _remarks_on(entry: Mapping[str, Any], kinds: Kinds | None) -> Iterator[str]:
         yield "this affects both directions unless you add both: false"
     if "message" in entry and "times" not in entry:
         yield "this affects only one message unless you add times: all"
-    roles = () if kinds is None else (*kinds.roles, *kinds.named)
+    roles = () if kinds is None else (*kinds.roles, *kinds.named, *inferred_roles(kinds))
     targets = [value for key, value in entry.items() if key in FAULT_SYNTAX]
     for name in dict.fromkeys(_names_in(targets)):
         if name in roles and name not in ("leader", COORDINATOR):
@@ -106,7 +106,7 @@ def _names_in(target: object) -> Iterator[str]:
 
 
 def _has_coordinator_but_no_leader(draft: Draft, kinds: Kinds | None) -> bool:
-    if kinds is None or not inferred_roles(kinds):
+    if kinds is None or COORDINATOR not in inferred_roles(kinds):
         return False
     return "leader" not in (*kinds.roles, *kinds.named) and "leader" not in str(
         draft.data.get("nodes")

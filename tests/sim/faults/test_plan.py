@@ -96,7 +96,7 @@ def test_missing_list_gives_an_empty_plan() -> None:
         ("{at: 5s, crash: {rakc: r1}}", ("crash",), "did you mean 'rack'?"),
         ("{at: 5s, crash: {rack: r1, zone: z1}}", ("crash",), "exactly one of"),
         ("{at: 5s, crash: {rack: [r1]}}", ("crash", "rack"), "the name of a rack"),
-        ("{at: 5s, crash: {random: 6}}", ("crash", "random"), "at least 1 and at most 5"),
+        ("{at: 5s, crash: {random: 6}}", ("crash", "random"), "at least 0 and at most 5"),
         ("{at: 5s, crash: {random: two}}", ("crash", "random"), "a whole number"),
         ("{at: 5s, crash: []}", ("crash",), "at least one target"),
         ("{at: 5s, crash: [n1, n1]}", ("crash", 1), "each target once"),
