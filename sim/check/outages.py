@@ -14,6 +14,9 @@ off is thus no witness, and neither is one that others have overtaken. The cause
 * a *stall*, as under overload: the gap exceeds the threshold of `find_outages`, and three witnesses
   failed, or two took half that long. A single slow one must stand out from the tail of latencies.
 
+In a phase in which all requests are slow, the ordinary latencies and the threshold are those of
+that phase; see `splitbrain.sim.check.slow_phases`. Failures count there as they do elsewhere.
+
 The wait for the first success is start-up. It is an outage only if a fault prolongs it, or if it
 never ends. A fault that is merely in force during the first election does not. All times are in µs.
 """
@@ -38,6 +41,7 @@ from splitbrain.sim.check.availability import (
     gaps_between_successes,
     idle_times_us,
 )
+from splitbrain.sim.check.slow_phases import Phase, find_slow_phases
 from splitbrain.sim.check.stats import percentile
 
 if TYPE_CHECKING:
@@ -123,6 +127,13 @@ class _Latency(NamedTuple):
     slow_us: float
 
 
+class _Baseline(NamedTuple):
+    """The threshold and the ordinary latencies by type, of a run or of one of its slow phases."""
+
+    threshold_us: int
+    latencies: dict[str, _Latency]
+
+
 def _ordinary_latencies(
     served: Sequence[ClientOperation], threshold_us: int, causes: _Causes
 ) -> dict[str, _Latency]:
@@ -165,7 +176,30 @@ class _OutageSearch:
             self._by_client.setdefault(request.client, []).append(request)
         successes = (request for request in self._sent if request.kind == "ok")
         self._served = sorted(successes, key=lambda request: request.end_us(0))
-        self._latencies = _ordinary_latencies(self._served, threshold_us, causes)
+        latencies = _ordinary_latencies(self._served, threshold_us, causes)
+        self._run_baseline = _Baseline(threshold_us, latencies)
+        undisturbed = [
+            request
+            for request in self._sent
+            if request.kind == "ok" and not causes.has_any(request.invoked_us, request.end_us(0))
+        ]
+        phases = find_slow_phases(undisturbed, threshold_us)
+        self._phase_baselines = {phase: self._measure(phase) for phase in phases}
+
+    def _measure(self, phase: Phase) -> _Baseline:
+        first = bisect_right(self._sent_us, phase.after_us)
+        last = bisect_left(self._sent_us, phase.before_us)
+        successes = (request for request in self._sent[first:last] if request.kind == "ok")
+        served = sorted(successes, key=lambda request: request.end_us(0))
+        latencies = _ordinary_latencies(served, phase.threshold_us, self._causes)
+        return _Baseline(phase.threshold_us, latencies)
+
+    def _baseline(self, request: ClientOperation) -> _Baseline:
+        """Return the baseline of the slowest phase in which a request was sent, or the run's."""
+        for phase, baseline in self._phase_baselines.items():
+            if phase.after_us < request.invoked_us < phase.before_us:
+                return baseline
+        return self._run_baseline
 
     def outages(self) -> Iterator[Gap]:
         """Yield the outages. Each begins with its first request that nothing has overtaken."""
@@ -255,15 +289,16 @@ class _OutageSearch:
         if not _has_any(self._causes.elections_us, from_us, to_us):
             return False
         # A request that needs no leader, or that of another group, takes no longer than usual.
-        latency = self._latencies.get(request.name)
+        latency = self._baseline(request).latencies.get(request.name)
         return latency is None or self._wait_us(request) > latency.median_us
 
     def _delay_limit_us(self, request: ClientOperation) -> float:
         """Return how long a request may take before it counts as delayed."""
-        latency = self._latencies.get(request.name)
+        threshold_us, latencies = self._baseline(request)
+        latency = latencies.get(request.name)
         if latency is None:
-            return self._threshold_us
-        return min(self._threshold_us, _DELAY_FACTOR * latency.slow_us)
+            return threshold_us
+        return min(threshold_us, _DELAY_FACTOR * latency.slow_us)
 
     def _delayed(
         self, gap: Gap, witnesses: Sequence[ClientOperation], later: Sequence[ClientOperation]
@@ -285,12 +320,7 @@ class _OutageSearch:
         # After the last request was sent, one lost message would look like an outage.
         if gap.length_us <= self._threshold_us or gap.from_us > self._sent_us[-1]:
             return []
-        slow = [
-            request
-            for request in witnesses
-            if 2 * self._wait_us(request) > self._threshold_us
-            and gap.to_us - request.invoked_us > self._delay_limit_us(request)
-        ]
+        slow = [request for request in witnesses if self._is_stalled(request, gap)]
         # A quick failure or two are routine where transactions abort.
         failed = [request for request in witnesses if self._fails_in(request, gap)]
         if len(failed) >= _MIN_STALL_FAILURES:
@@ -298,9 +328,15 @@ class _OutageSearch:
         if len(slow) != 1:
             return slow
         # On links with a heavy tail, a single request is often slow by chance.
-        latency = self._latencies.get(slow[0].name)
+        threshold_us, latencies = self._baseline(slow[0])
+        latency = latencies.get(slow[0].name)
         limit_us = OUTAGE_LATENCY_FACTOR * latency.slow_us if latency else 0
-        return slow if self._wait_us(slow[0]) > max(limit_us, self._threshold_us) else []
+        return slow if self._wait_us(slow[0]) > max(limit_us, threshold_us) else []
+
+    def _is_stalled(self, request: ClientOperation, gap: Gap) -> bool:
+        threshold_us = self._baseline(request).threshold_us
+        is_long = gap.length_us > threshold_us and 2 * self._wait_us(request) > threshold_us
+        return is_long and gap.to_us - request.invoked_us > self._delay_limit_us(request)
 
     def _is_partial(
         self,
@@ -323,7 +359,7 @@ class _OutageSearch:
         if success.client in clients or has_repair or not is_prompt:
             return False
         n_new = sum(self._was_served(client, new_us) for client in clients)
-        return gap.length_us <= self._threshold_us or n_new <= 1
+        return gap.length_us <= self._baseline(success).threshold_us or n_new <= 1
 
     def _was_served(self, client: str, before_us: int) -> bool:
         """Return whether the last request that a client sent before a time, if any, succeeded."""

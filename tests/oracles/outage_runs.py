@@ -94,6 +94,59 @@ def scenario_for(seed):
     return {**generate(rng), "checks": [], "metrics": ["operations"]}
 
 
+def changing_speed_scenario(seed):
+    """Return a Raft whose requests take ten to fifty times as long in one part of the run."""
+    rng = random.Random(f"phases/{seed}")
+    slow_ms = rng.choice([10, 15, 25])
+    change = rng.choice(["2s", "4s"])
+    scenario = {
+        "protocol": "raft",
+        "nodes": 3,
+        "duration": "6s",
+        "link": {"latency": rng.choice(["500us", "300us..700us"])},
+        "parameters": {"observe_commits": True},
+        "traffic": {
+            "clients": rng.choice([1, 3]),
+            "think": "20ms",
+            "mix": {"get": "50%", "put": "50%"},
+            "client": {"timeout": "300ms"},
+        },
+        "faults": [],
+        "checks": [],
+        "metrics": ["operations"],
+    }
+    when = rng.choice([{"at": "0s", "until": change}, {"at": change}])
+    slowdowns = [
+        {**when, "link": "all", "delay": f"{slow_ms}ms"},
+        {**when, "disk": "all", "fault": "slow", "delay": f"{slow_ms}ms"},
+    ]
+    if slowdown := rng.choice([*slowdowns, None]):
+        scenario["faults"].append(slowdown)
+    else:
+        scenario |= _moving_leader(*rng.sample(["n1", "n3"], 2), change, slow_ms)
+    if rng.random() < 0.6:
+        at = f"{rng.choice([1000, 5000]) + rng.randrange(100)}ms"
+        effect = rng.choice([{"crash": "leader"}, {"pause": "all"}, {"crash": ["n1", "n2"]}])
+        scenario["faults"].append({"at": at, "for": "400ms", **effect})
+    return scenario
+
+
+def _moving_leader(first, second, change, distance_ms):
+    """Put the clients next to n1 and n2, and n3 far away. Then hand the leadership on."""
+    far = f"{2 * distance_ms}ms"
+    regions = {
+        "place": {"n1": "near", "n2": "near", "n3": "far"},
+        "matrix": {"names": ["near", "far"], "rtt": [["1ms", far], [far, "1ms"]]},
+        "clients": ["near"],
+    }
+    transfer = {"node": "leader", "invoke": "TransferLeadership"}
+    workload = [
+        {**transfer, "at": "500ms", "with": {"to": first}},
+        {**transfer, "at": change, "with": {"to": second}},
+    ]
+    return {"link": None, "topology": {"regions": regions}, "workload": workload}
+
+
 class Cluster:
     """Who is running, who is connected and who leads, as of some time of a run."""
 

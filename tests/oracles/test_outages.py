@@ -7,6 +7,7 @@ import pytest
 import splitbrain as sb
 from tests.oracles.outage_runs import (
     Period,
+    changing_speed_scenario,
     misdirected_requests_us,
     periods_without_service,
     scenario_for,
@@ -14,8 +15,8 @@ from tests.oracles.outage_runs import (
 )
 
 
-def measured(seed):
-    run = sb.run(scenario_for(seed), seed)
+def measured(seed, generate=scenario_for):
+    run = sb.run(generate(seed), seed)
     windows = run.metrics["operations"]["unavailable"]["windows"]
     outages = [Period(window["from_us"], window["to_us"]) for window in windows]
     return run, periods_without_service(run), outages
@@ -61,5 +62,28 @@ def test_outages_and_failovers_agree_with_the_trace(seeds):
     assert n_real >= len(seeds) / 2 and n_failovers >= len(seeds) / 5
     assert wrong_failovers == []
     # The target is 2 % of each, which a small sample has to round up.
+    assert len(missed) <= ceil(0.02 * n_real), missed
+    assert len(invented) <= ceil(0.02 * n_reported), invented
+
+
+@pytest.mark.parametrize(
+    "seeds",
+    [
+        pytest.param(range(1, 16), marks=pytest.mark.slow),
+        pytest.param(range(16, 200), marks=pytest.mark.long),
+    ],
+    ids=["sample", "many"],
+)
+def test_outages_agree_with_the_trace_if_a_run_has_a_slow_and_a_fast_phase(seeds):
+    n_real = n_reported = 0
+    missed, invented = [], []
+    for seed in seeds:
+        run, periods, outages = measured(seed, changing_speed_scenario)
+        found = score(periods, outages, run.history, misdirected_requests_us(run))
+        n_real += len(found.real)
+        n_reported += len(outages)
+        missed += [(seed, period) for period in found.missed]
+        invented += [(seed, outage) for outage in found.invented]
+    assert n_real >= len(seeds) / 3
     assert len(missed) <= ceil(0.02 * n_real), missed
     assert len(invented) <= ceil(0.02 * n_reported), invented

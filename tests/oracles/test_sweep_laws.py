@@ -73,6 +73,24 @@ def test_raft_without_faults_is_always_available_however_long_it_takes_to_start(
     assert means("unavailable_s") == [0, 0]
 
 
+def test_distance_of_the_first_leader_adds_no_unavailability_once_it_moves_to_the_clients():
+    regions = {
+        "place": {"n1": "near", "n2": "near", "n3": "far"},
+        "matrix": {"names": ["near", "far"], "rtt": [["1ms", "20ms"], ["20ms", "1ms"]]},
+        "clients": ["near"],
+    }
+    transfer = {"node": "leader", "invoke": "TransferLeadership"}
+    workload = [
+        {**transfer, "at": "500ms", "with": {"to": "n2"}},
+        {**transfer, "at": "3s", "with": {"to": "n1"}},
+    ]
+    scenario = {**RAFT, "duration": "8s", "topology": {"regions": regions}, "workload": workload}
+    means = sweep(scenario, "workload.0.with.to", ["n2", "n3"], seeds=2)
+    assert means("median_latency_s") == pytest.approx([0.002, 0.002])
+    # Each of the two transfers may hold up a request for three round trips.
+    assert max(means("unavailable_s")) <= 2 * 3 * 0.02
+
+
 def test_every_request_succeeds_without_faults_at_any_latency():
     assert sweep(RAFT, "link.latency", ["1ms", "30ms"], seeds=2)("succeeded_share") == [1, 1]
 

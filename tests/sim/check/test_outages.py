@@ -66,6 +66,59 @@ def test_fault_that_slows_every_request_is_no_outage():
     assert outages(faults=[Fault(1950)], around=around) == []
 
 
+def slow_phase(first, count, takes=400):
+    """Requests that follow each other, and by default take four times the usual threshold."""
+    return [request(at, at + takes) for at in range(first, first + count * takes, takes)]
+
+
+@pytest.mark.parametrize(("slow_from", "fast_from"), [(0, 4000), (5000, 0)])
+def test_fast_phase_does_not_turn_a_slow_one_into_outages(slow_from, fast_from):
+    fast = steady(fast_from, fast_from + 5000)
+    assert outages(*slow_phase(slow_from, 10), around=fast) == []
+
+
+def test_few_slow_requests_are_no_phase():
+    assert len(outages(*slow_phase(5000, 9))) == 9
+
+
+def test_few_slow_requests_are_a_phase_if_none_was_quick_before_them():
+    assert outages(*slow_phase(2000, 2), around=AFTER) == []
+    assert outages(request(1900, 1910), *slow_phase(2000, 2), around=AFTER) != []
+
+
+def test_requests_that_wait_together_are_no_phase():
+    backlog = [request(5000 + number, 6000, client=f"c{number}") for number in range(20)]
+    assert outages(*backlog) == [(5000, 6000)]
+
+
+def test_requests_that_each_meet_a_fault_are_no_phase():
+    faults = [Fault(at + 1, at + 390) for at in range(5000, 9000, 400)]
+    assert len(outages(*slow_phase(5000, 10), faults=faults)) == 10
+
+
+def test_one_quick_request_shows_that_the_service_is_no_slower():
+    requests = *slow_phase(4000, 6), request(6400, 6420), *slow_phase(6500, 6)
+    assert len(outages(*requests)) == 12
+
+
+def test_slow_phase_may_contain_a_still_slower_one():
+    requests = *slow_phase(4000, 30, takes=30), *slow_phase(5000, 10)
+    assert outages(*requests) == []
+
+
+def test_slow_phase_has_outages_by_its_own_latency():
+    before, after = slow_phase(4000, 10, takes=200), slow_phase(8500, 5, takes=200)
+    assert outages(*before, request(6000, 8000), *after) == []
+    assert outages(*before, request(6000, 8001), *after) == [(6000, 8001)]
+    assert outages(*before, request(6000, 6300), *after, faults=[Fault(6100)]) == []
+    assert outages(*before, request(6000, 6301), *after, faults=[Fault(6100)]) == [(6000, 6301)]
+
+
+def test_failures_count_in_a_slow_phase_as_elsewhere():
+    failures = [request(at, at + 1, "fail") for at in (8000, 8100, 8200)]
+    assert outages(*slow_phase(4000, 10), *failures, request(8300, 8700)) == [(8000, 8700)]
+
+
 def test_client_that_backs_off_opens_no_second_outage():
     backing_off = [request(2010, 2950, client="c2"), request(2020, 2960, client="c3")]
     served = request(2000, 2500), request(2700, 2710), request(2900, 2910)
