@@ -293,6 +293,7 @@ class Release(NamedTuple):
         It then also follows a subclass's defaults, and gives a detector's subclass longer bounds.
         There and under ``checks: auto``, a subclass must not always refuse a type of operation.
         A subclass of Raft owes service with unusual settings too, such as learners.
+        The clients that ``checks: auto`` assumes allow for slow disks and nodes.
         Two-phase commit gets two writes on a shard, is read back, and must stop resending.
         Most generated runs of a replicated log end early, and a supposition's other faults end
         with its wait. The bounds of ``auto`` allow for drift, and gossip's for an offset.

@@ -5,6 +5,7 @@ from statistics import fmean
 import pytest
 
 import splitbrain as sb
+from splitbrain.protocols.clients.messages import Request
 from splitbrain.protocols.commit.two_phase import TwoPhaseCommit
 from splitbrain.report.assumptions import assumption_lines
 from splitbrain.report.run_timeline import read_facts
@@ -245,6 +246,65 @@ def test_bursts_do_not_grow_with_the_length_of_a_fault():
 def test_clients_that_think_for_100ms_get_no_bursts():
     scenario = {**RAFT, "faults": [{"at": "20s", "for": "1s", "crash": "leader"}]}
     assert sb.load(scenario).raw["traffic"] == sb.load(scenario, release="0.9").raw["traffic"]
+
+
+PATIENT_RAFT = {
+    **RAFT,
+    "parameters": {"heartbeat": "500ms", "election_timeout": "3s..4s"},
+    "duration": "40s",
+}
+SLOW_DISKS = {"at": "8s", "disk": "all", "fault": "slow", "delay": "1500ms"}
+SLOW_NODES = {"at": "8s", "slow": "all", "factor": 150}
+
+
+def copies_in_log(run):
+    """Count the entries of the longest log that repeat an earlier request."""
+    servers = [run.cluster.nodes[node].process for node in run.scenario.nodes]
+    log = max(servers, key=lambda server: server.last_index).log
+    requests = [entry.command for entry in log if isinstance(entry.command, Request)]
+    return len(requests) - len({(request.client, request.sequence) for request in requests})
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "slowness",
+    [
+        {"disk": {"sync": "1200ms"}},
+        {"service": "100ms"},
+        {"faults": [SLOW_DISKS]},
+        {"faults": [{**SLOW_DISKS, "for": "20s"}]},
+        {"faults": [SLOW_NODES]},
+        {"faults": [{**SLOW_NODES, "for": "20s"}]},
+        {"service": "10ms", "faults": [{**SLOW_NODES, "factor": 15}]},
+    ],
+    ids=str,
+)
+def test_clients_do_not_repeat_writes_that_slow_servers_are_working_on(slowness):
+    run = sb.run({**PATIENT_RAFT, **slowness}, trace=False)
+    assert run.passed and all(succeeded(call) for call in run.history if call.outcome)
+    assert copies_in_log(run) == 0
+    assert copies_in_log(sb.run({**PATIENT_RAFT, **slowness, "release": "1.0"}, trace=False)) > 10
+
+
+@pytest.mark.parametrize(
+    "fault",
+    [
+        {**SLOW_DISKS, "for": "2s"},
+        {**SLOW_NODES, "for": "2s"},
+        {**SLOW_DISKS, "delay": "5s"},
+        {**SLOW_NODES, "factor": 1200},
+        {**SLOW_NODES, "threads": True},
+    ],
+    ids=str,
+)
+def test_clients_do_not_wait_out_a_short_slowdown_or_one_that_replaces_the_leader(fault):
+    assert sb.load({**PATIENT_RAFT, "faults": [fault]}).traffic.options.timeout_us == 100_000
+
+
+def test_clients_wait_for_a_slow_leader_that_keep_alives_keep_in_office():
+    scenario = {**PATIENT_RAFT, "faults": [{**SLOW_DISKS, "delay": "5s"}]}
+    traffic = sb.load(scenario, parameters__keep_alive="10s").traffic
+    assert traffic.options.timeout_us > 4 * 5 * sb.SECOND
 
 
 # -- what keeps its events ------------------------------------------------------------------------
