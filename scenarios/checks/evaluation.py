@@ -12,6 +12,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from splitbrain.scenarios.checks import recovers
+from splitbrain.scenarios.checks.activity_advice import with_activity_advice
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.contracts import evaluate_under
 from splitbrain.scenarios.checks.deadline_advice import (
@@ -132,6 +133,7 @@ def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
     run.known.clear()  # drop the cache: the run may continue and be checked again
     results = [(name, _withdraw_if_isolated(run, result)) for name, result in results]
     results = [(name, with_failures(result, run.history)) for name, result in results]
+    results = [(name, with_activity_advice(run, result)) for name, result in results]
     results = with_deadline_advice(run, results, bounds_us)
     if implicit is None or any(result.verdict == "violated" for _, result in results):
         return results

@@ -6,6 +6,7 @@ from copy import deepcopy
 import pytest
 
 import splitbrain as sb
+from splitbrain.protocols.contract import kind_of
 from splitbrain.scenarios.advice import advice_for
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
 from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
@@ -152,6 +153,69 @@ def test_idle_cluster_is_given_operations_and_keeps_its_checks():
     raw = {"protocol": "raft", "nodes": 3, "duration": "2s", "checks": RAFT_LIVENESS}
     sections = read_yaml("\n".join(advice_for(run_of(raw))).encode()).value
     assert "checks" not in sections and run_of({**raw, **sections}).passed
+
+
+PINNED = {"protocol": "raft", "checks": "auto", "duration": "3s"}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("clients", "faults", "remedies"),
+    [
+        (3, [{"at": "2s", "crash": "n3"}], {"parameters.forward", "traffic.clients"}),
+        (1, [], {"parameters.forward", "traffic.clients"}),
+        (1, [{"at": "0s", "crash": "n1"}], {"traffic.clients"}),
+        (1, [{"at": "0s", "partition": {"isolate": "n1"}}], {"traffic.clients"}),
+    ],
+)
+def test_each_remedy_for_pinned_clients_that_miss_the_leader_works(clients, faults, remedies):
+    traffic = {"clients": clients, "think": "100ms", "keys": 2, "pinned": True}
+    raw = {**PINNED, "traffic": traffic, "faults": faults}
+    before = run_of(raw)
+    leader = [node for _, node, seen, _ in before.observations if kind_of(seen) == "BecameLeader"]
+    assert f"miss the leader {leader[-1]}" in before.verdict.why
+    settings = advised_settings(before)
+    assert settings.keys() == remedies
+    for path, value in settings.items():
+        after = run_of(raw, {path: read_yaml(value.encode()).value})
+        assert after.passed and dict(after.checks)["linearizable"].verdict == "ok", path
+
+
+@pytest.mark.moderate
+@pytest.mark.parametrize(
+    "sections",
+    [
+        {"faults": [{"at": "0s", "crash": ["n3", "n4", "n5"]}]},
+        {"faults": [{"at": "0s", "link": "c1", "loss": "100%"}], "nodes": 1},
+        {"faults": [{"at": "0s", "link": "c1", "loss": "100%"}], "parameters": {"forward": True}},
+    ],
+    ids=["no leader", "the leader is asked", "its server forwards"],
+)
+def test_pinning_is_not_blamed_for_other_failures(sections):
+    traffic = {"clients": 1, "think": "100ms", "pinned": True}
+    why = run_of({**PINNED, "traffic": traffic, **sections}).verdict.why
+    assert "no operation succeeded" in why and "pinned" not in why
+
+
+@pytest.mark.moderate
+@pytest.mark.parametrize(
+    ("arguments", "times", "checks"),
+    [
+        ({"read": ["n2/price"], "write": {"n3/order": 1}}, 5, "auto"),
+        ({"read": ["n2/price"], "write": {"n3/order{i}": 1}}, 5, "auto"),
+        ({"read": ["n2/price"], "add": {"n3/stock": 1}}, 1, "auto"),
+        ({"write": {"n3/order": 1}}, 1, ["atomic-transactions"]),
+    ],
+)
+def test_remedy_for_transactions_that_read_no_written_key_works(arguments, times, checks):
+    call = {"at": "1s", "every": "500ms", "times": times, "node": "n1", "invoke": "Transact"}
+    raw = {"protocol": "2pc", "workload": [{**call, "with": arguments}], "checks": checks}
+    before = run_of(raw)
+    assert before.verdict == "unknown"
+    assert ("read only n2/price, which none writes" in before.verdict.why) == ("read" in arguments)
+    keys = read_yaml(advised_settings(before)["read"].encode()).value
+    after = run_of(raw, {"workload.0.with.read": keys})
+    assert after.passed and dict(after.checks)["atomic-transactions"].verdict == "ok"
 
 
 def test_commit_protocol_without_a_promise_is_told_to_make_one():

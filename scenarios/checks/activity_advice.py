@@ -1,0 +1,75 @@
+"""Says which setting kept a run's operations from testing anything, and what to write instead."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from splitbrain._runtime.text import join_first
+from splitbrain.protocols.commit.transactions import Transact
+from splitbrain.scenarios.checks.failed_operations import has_succeeded
+from splitbrain.scenarios.checks.service_limits import is_raft
+from splitbrain.scenarios.traffic.spec import Traffic
+from splitbrain.sim.check.linearizable.activity import OBSERVED
+from splitbrain.sim.check.result import Result, Unknown
+from splitbrain.sim.node_lists import format_nodes
+from splitbrain.sim.validation import format_flow
+
+if TYPE_CHECKING:
+    from splitbrain.scenarios.runs.result import RunResult
+
+
+def with_activity_advice(run: RunResult, result: Result) -> Result:
+    """Add the cause and a remedy to a result that lacks activity, if the cause is known."""
+    if not (isinstance(result, Unknown) and result.vacuous):
+        return result
+    advice = _on_unread_keys(run) if result.obligation == OBSERVED else _on_pinned_clients(run)
+    return replace(result, why=f"{result.why}; {advice}") if advice else result
+
+
+def _on_pinned_clients(run: RunResult) -> str:
+    """Explain that nothing succeeded because Raft's leader is a server that no client asks."""
+    scenario, nodes = run.scenario, run.cluster.nodes
+    traffic = scenario.traffic
+    if not (isinstance(traffic, Traffic) and traffic.pinned and is_raft(scenario)):
+        return ""
+    if not run.history or any(map(has_succeeded, run.history)):
+        return ""
+    running = {name: nodes[name].process for name in scenario.nodes if nodes[name].up}
+    leaders = [name for name, server in running.items() if server.leader == name]
+    asked = {nodes[client].process.servers[0] for client in traffic.names}
+    if not leaders or asked.intersection(leaders):
+        return ""
+    leader = max(leaders, key=lambda name: running[name].current_term)
+    # Only a server that is up and knows the leader could pass a request on.
+    followers = [one for name, one in running.items() if name in asked and one.leader == leader]
+    if any(server.options.forward for server in followers):
+        return ""
+    remedy = f"`traffic.clients: {len(scenario.nodes)}` gives each server a client"
+    if followers:
+        remedy = f"`parameters.forward: true` passes their requests on, and {remedy}"
+    cause = f"the pinned clients ask only {format_nodes(asked)}, and miss the leader {leader}"
+    return f"{cause}. {remedy}"
+
+
+def _on_unread_keys(run: RunResult) -> str:
+    """Explain that the transactions read none of the keys that they write."""
+    read: set[str] = set()
+    written: set[str] = set()
+    first_writer = None
+    for record in run.history:
+        call = record.call
+        if not isinstance(call, Transact):
+            continue
+        read.update(call.read)
+        written.update(call.write, call.add)
+        if first_writer is None and (call.write or call.add) and has_succeeded(record):
+            first_writer = call
+    if first_writer is None or read & written:
+        return ""
+    key = min([*first_writer.write, *first_writer.add])
+    keys = format_flow([*first_writer.read, key])
+    cause = "no transaction reads anything"
+    if read:
+        cause = f"the transactions read only {join_first(sorted(read), 2)}, which none writes"
+    return f"{cause}. Give the one that writes {key} `read: {keys}`"
