@@ -26,6 +26,7 @@ from __future__ import annotations
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
+from itertools import chain
 from math import inf
 from statistics import median_low
 from typing import TYPE_CHECKING, NamedTuple
@@ -183,7 +184,7 @@ class _OutageSearch:
             for request in self._sent
             if request.kind == "ok" and not causes.has_any(request.invoked_us, request.end_us(0))
         ]
-        phases = find_slow_phases(undisturbed, threshold_us)
+        phases = find_slow_phases(undisturbed, threshold_us, sorted(chain(*causes)))
         self._phase_baselines = {phase: self._measure(phase) for phase in phases}
 
     def _measure(self, phase: Phase) -> _Baseline:

@@ -75,15 +75,16 @@ def test_outages_and_failovers_agree_with_the_trace(seeds):
     ids=["sample", "many"],
 )
 def test_outages_agree_with_the_trace_if_a_run_has_a_slow_and_a_fast_phase(seeds):
-    n_real = n_reported = 0
-    missed, invented = [], []
+    n_real = 0
+    invented = {}
     for seed in seeds:
         run, periods, outages = measured(seed, changing_speed_scenario)
         found = score(periods, outages, run.history, misdirected_requests_us(run))
+        assert found.missed == [], seed
         n_real += len(found.real)
-        n_reported += len(outages)
-        missed += [(seed, period) for period in found.missed]
-        invented += [(seed, outage) for outage in found.invented]
+        if found.invented:
+            invented[seed] = found.invented
     assert n_real >= len(seeds) / 3
-    assert len(missed) <= ceil(0.02 * n_real), missed
-    assert len(invented) <= ceil(0.02 * n_reported), invented
+    # A failover may leave a slow phase with just a request or two, which look like a stall.
+    assert all(len(outages) <= 2 for outages in invented.values()), invented
+    assert len(invented) <= len(seeds) / 20, invented

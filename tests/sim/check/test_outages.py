@@ -81,9 +81,13 @@ def test_few_slow_requests_are_no_phase():
     assert len(outages(*slow_phase(5000, 9))) == 9
 
 
-def test_few_slow_requests_are_a_phase_if_none_was_quick_before_them():
-    assert outages(*slow_phase(2000, 2), around=AFTER) == []
-    assert outages(request(1900, 1910), *slow_phase(2000, 2), around=AFTER) != []
+def test_few_slow_requests_are_a_phase_if_they_are_alike_and_fill_a_leaders_term():
+    term = [1990, 2990]
+    first = request(2000, 2200)
+    assert outages(first, request(2200, 2600), elected=term) == []
+    assert outages(first, request(2200, 2601), elected=term) == [(2000, 2200), (2200, 2601)]
+    assert outages(first, elected=term) == [(2000, 2200)]
+    assert len(outages(first, request(2200, 2600), elected=term[:1])) == 2
 
 
 def test_requests_that_wait_together_are_no_phase():
