@@ -26,7 +26,7 @@ from __future__ import annotations
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
-from itertools import chain
+from itertools import chain, filterfalse
 from math import inf
 from statistics import median_low
 from typing import TYPE_CHECKING, NamedTuple
@@ -76,7 +76,10 @@ def outages_of(
         fault_ends_us=ends_us,
         elections_us=sorted(tenure.from_us for tenure in tenures),
     )
-    windows = tuple(_OutageSearch(operations, end_us, by_length.threshold_us, causes).outages())
+    undisturbed = _undisturbed_requests(operations, faults, causes)
+    phases = find_slow_phases(undisturbed, by_length.threshold_us, sorted(chain(*causes)))
+    search = _OutageSearch(operations, end_us, by_length.threshold_us, causes, phases)
+    windows = tuple(search.outages())
     return replace(by_length, windows=windows, idle_us=idle_times_us(operations, end_us, windows))
 
 
@@ -119,6 +122,32 @@ class _Causes(NamedTuple):
     def has_repair(self, after_us: int, until_us: int) -> bool:
         repair_times = self.fault_ends_us, self.elections_us
         return any(_has_any(times_us, after_us, until_us) for times_us in repair_times)
+
+
+def _undisturbed_requests(
+    operations: Iterable[ClientOperation], faults: Iterable[FaultTimes], causes: _Causes
+) -> list[ClientOperation]:
+    """Return the successful requests that show the service's own pace, in the order of sending.
+
+    A fault that interrupts the service and then ends must not set that pace. Otherwise a long
+    slowdown would be less of an outage than a short one.
+    """
+    served = [request for request in operations if request.kind == "ok"]
+    ready_us = min(request.end_us(0) for request in served)
+    interruptions = [
+        fault
+        for fault in faults
+        if fault.acted and fault.began_us >= ready_us and fault.ended_us is not None
+    ]
+    starts_us = sorted(fault.began_us for fault in interruptions)
+    ends_us = fault_ends_us(interruptions)
+
+    def is_disturbed(request: ClientOperation) -> bool:
+        sent_us = request.invoked_us
+        is_interrupted = bisect_right(starts_us, sent_us) > bisect_right(ends_us, sent_us)
+        return is_interrupted or causes.has_any(sent_us, request.end_us(0))
+
+    return sorted(filterfalse(is_disturbed, served), key=lambda request: request.invoked_us)
 
 
 class _Latency(NamedTuple):
@@ -165,7 +194,12 @@ class _OutageSearch:
     """Examines the gaps of a run in which some request succeeded."""
 
     def __init__(
-        self, operations: Sequence[ClientOperation], end_us: int, threshold_us: int, causes: _Causes
+        self,
+        operations: Sequence[ClientOperation],
+        end_us: int,
+        threshold_us: int,
+        causes: _Causes,
+        phases: Iterable[Phase],
     ) -> None:
         self._end_us = end_us
         self._threshold_us = threshold_us
@@ -179,12 +213,6 @@ class _OutageSearch:
         self._served = sorted(successes, key=lambda request: request.end_us(0))
         latencies = _ordinary_latencies(self._served, threshold_us, causes)
         self._run_baseline = _Baseline(threshold_us, latencies)
-        undisturbed = [
-            request
-            for request in self._sent
-            if request.kind == "ok" and not causes.has_any(request.invoked_us, request.end_us(0))
-        ]
-        phases = find_slow_phases(undisturbed, threshold_us, sorted(chain(*causes)))
         self._phase_baselines = {phase: self._measure(phase) for phase in phases}
 
     def _measure(self, phase: Phase) -> _Baseline:

@@ -100,6 +100,13 @@ def test_requests_that_each_meet_a_fault_are_no_phase():
     assert len(outages(*slow_phase(5000, 10), faults=faults)) == 10
 
 
+def test_slowdown_sets_the_pace_unless_it_begins_in_a_running_service_and_ends():
+    requests = slow_phase(5000, 10)
+    assert len(outages(*requests, faults=[Fault(4900, 9100)])) == 10
+    assert outages(*requests, faults=[Fault(4900)]) == []
+    assert outages(*slow_phase(0, 10), faults=[Fault(0, 4050)], around=steady(4100, 9000)) == []
+
+
 def test_one_quick_request_shows_that_the_service_is_no_slower():
     requests = *slow_phase(4000, 6), request(6400, 6420), *slow_phase(6500, 6)
     assert len(outages(*requests)) == 12
