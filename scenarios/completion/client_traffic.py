@@ -73,7 +73,8 @@ def _time_in_servers_us(scenario: Scenario) -> int:
     options = replace(scenario, mistake=None).maker()(scenario.nodes[0]).options
     # A leader whose heartbeats are further apart than this is replaced.
     silence_us, _ = options.election_timeout_us
-    has_keep_alive = "keep_alive_us" in added_options_in_effect(type(options))
+    options_class: type = type(options)
+    has_keep_alive = "keep_alive_us" in added_options_in_effect(options_class)
     keep_alive_us = options.keep_alive_us if has_keep_alive else 0
 
     disk_us = _FSYNCS_PER_WRITE * sync_us
