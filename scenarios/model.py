@@ -27,6 +27,7 @@ AUTO: Final = "auto"
 """The value of ``nemesis`` or ``checks`` that leaves the choice to splitbrain."""
 LOSS_UNTIL: Final = "loss_until"
 """The key that ends the loss of ``link``. A loaded scenario has that loss among its ``faults``."""
+UNKNOWN_BOUND = "unknown"
 ENDS_EARLY: Final = "ends_early"
 """The key that lets a run end once every check is decided."""
 AUTO_NOT_LOADED = (
@@ -69,6 +70,11 @@ class CheckSpec:
 
     id: str
     parameters: Mapping[str, Any] = field(default_factory=dict)
+
+    @property
+    def has_unknown_bound(self) -> bool:
+        """Internal. Whether the check has ``bound: unknown``. Its ``bound_us`` is then 0."""
+        return UNKNOWN_BOUND in self.parameters
 
 
 class Omission(NamedTuple):

@@ -297,6 +297,7 @@ class Release(NamedTuple):
         Two-phase commit gets two writes on a shard, is read back, and must stop resending.
         Most generated runs of a replicated log end early, and a supposition's other faults end
         with its wait. The bounds of ``auto`` allow for drift, and gossip's for an offset.
+        Where it knows no bound, it checks a guarantee with ``bound: unknown``.
         """
         return self >= (1, 1)
 

@@ -59,10 +59,12 @@ class Needs:
             any(rule.liveness for rule in check.obligations) and not _bounds(parameters)
             for (check, _), parameters in zip(checks, given, strict=True)
         )
+        # A check with an unknown bound needs time too, which it may share with any other check.
+        has_only_unknown_bounds = bool(checks) and all(spec.has_unknown_bound for _, spec in checks)
         has_memory = any(parameters.get("memory_us") for parameters in given)
         return cls(
             bound_us=max((us for parameters in given for us in _bounds(parameters)), default=0),
-            final_state=opaque or unbounded,
+            final_state=opaque or unbounded or has_only_unknown_bounds,
             idle_end=unbounded or any(check.id == "finally" for check, _ in checks),
             late_operations=PROGRESS in obligations,
             permanent_crash=STRONG_COMPLETENESS in obligations or DETECTION_TIME in obligations,

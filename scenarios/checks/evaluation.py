@@ -11,7 +11,7 @@ from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING
 
-from splitbrain.scenarios.checks import recovers
+from splitbrain.scenarios.checks import recovers, unknown_bounds
 from splitbrain.scenarios.checks.activity_advice import with_activity_advice
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.contracts import evaluate_under
@@ -97,7 +97,10 @@ def _withdraw_if_isolated(run: RunResult, result: Result) -> Result:
 def evaluate_check(spec: CheckSpec, run: RunResult) -> list[tuple[str, Result]]:
     """Evaluate one check. It has several results if it is about several detectors or rumors."""
     parameters = parameters_with_defaults(spec)
-    evaluate = partial(CHECKS[spec.id].evaluate, run, parameters)
+    checker = CHECKS[spec.id].evaluate
+    if spec.has_unknown_bound:
+        checker = unknown_bounds.CHECKERS[spec.id]
+    evaluate = partial(checker, run, parameters)
     with run.cluster.wrap_timeout_and_exit_errors(), announcing(spec.id, parameters):
         try:
             outcome = check_under_contract(run, spec.id, evaluate)
@@ -111,9 +114,14 @@ def evaluate_check(spec: CheckSpec, run: RunResult) -> list[tuple[str, Result]]:
 
 
 def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
-    """Evaluate the scenario's checks in order and return (name, result) pairs."""
+    """Evaluate the scenario's checks in order and return (name, result) pairs.
+
+    A check with an unknown bound that is not seen to hold goes to ``run.unmet``. It has a result
+    only if no other check has one.
+    """
     results: list[tuple[str, Result]] = []
     bounds_us: list[int] = []  # for each result
+    run.unmet = []
     unread = "" if _why_untested(run) else _why_unreadable(run)
     for spec in run.scenario.checks:
         check = CHECKS[spec.id]
@@ -123,6 +131,12 @@ def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
             bounds_us.append(0)
             continue
         named = evaluate_by_either_deadline(run, partial(evaluate_check, spec))
+        if spec.has_unknown_bound:
+            seen = unknown_bounds.as_seen(spec, named)
+            if isinstance(seen, unknown_bounds.Unmet):
+                run.unmet.append(seen)
+                continue
+            named = seen
         named = [(name, withdraw_if_bound_is_untested(run, spec, result)) for name, result in named]
         named = [(name, _withdraw_if_ambiguous(run, check, result)) for name, result in named]
         results += [(name, _withdraw_if_unread(check, result, unread)) for name, result in named]
@@ -135,6 +149,7 @@ def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
     results = [(name, with_failures(result, run.history)) for name, result in results]
     results = [(name, with_activity_advice(run, result)) for name, result in results]
     results = with_deadline_advice(run, results, bounds_us)
+    results = results or [(unmet.name, unmet.result) for unmet in run.unmet]
     if implicit is None or any(result.verdict == "violated" for _, result in results):
         return results
     return [*results, (recovers.NAME, implicit)]

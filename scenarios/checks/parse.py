@@ -7,11 +7,12 @@ from functools import partial
 from typing import Any
 
 from splitbrain.protocols.spec import spec_of
+from splitbrain.scenarios.checks import unknown_bounds
 from splitbrain.scenarios.checks.check_hints import CheckHints
 from splitbrain.scenarios.checks.checker_inputs import declared_detectors
 from splitbrain.scenarios.checks.definition import Check
 from splitbrain.scenarios.checks.registry import CHECKS
-from splitbrain.scenarios.model import CheckSpec
+from splitbrain.scenarios.model import UNKNOWN_BOUND, CheckSpec
 from splitbrain.scenarios.process.class_loading import invariant_of
 from splitbrain.sim.units import parse_duration
 from splitbrain.sim.validation import (
@@ -71,7 +72,10 @@ def _parse_check_parameters(check: Check, given: object) -> CheckSpec:
         default = check.parameters[name]
         by_type = parse_duration if name.endswith("_us") else partial(_same_type_as, default)
         read = check.parsers.get(name, by_type)
-        if name == "that":
+        may_be_unknown = key == "bound" and check.id in unknown_bounds.CHECKERS
+        if may_be_unknown and fields.value.get(key) == UNKNOWN_BOUND:
+            chosen |= {name: 0, UNKNOWN_BOUND: True}
+        elif name == "that":
             what = f"a function, such as {check.id}: {{{key}: mychecks:one_leader}}"
             chosen[name] = fields.read_required(key, _function, what)
         elif default is None:

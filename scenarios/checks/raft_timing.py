@@ -54,7 +54,7 @@ class Misfit(NamedTuple):
     """Why no time bound is known, and the election timeouts that would give one."""
 
     circumstance: str
-    remedy: str
+    timeouts: str
 
 
 def rival_share(options: RaftOptions, network: Network) -> float:
@@ -84,7 +84,7 @@ def why_not_bounded(options: RaftOptions, network: Network, n_nodes: int) -> Mis
     spread_us = max(shortest_us, ceil(_rivalry_us(network) / max_share))
     longest_us = round_up(shortest_us + spread_us, digits=2)
     timeouts = f"[{format_duration(shortest_us)}, {format_duration(longest_us)}]"
-    return Misfit(circumstance, f"with `election_timeout: {timeouts}`")
+    return Misfit(circumstance, timeouts)
 
 
 # -- timely ---------------------------------------------------------------------------------------

@@ -26,6 +26,7 @@ In reading order:
 * `conditions` summarizes the links and the faults.
 * `guarantees` defines what a protocol promises under those conditions. `raft_guarantees` and its
   three siblings derive that, and `detector_bounds` finds the time bounds of a failure detector.
+* `reasons` words why a guarantee or its bound is left out, and what would bring it back.
 * `auto_checks` merges the guarantees with the checks that the scenario lists.
 * `client_traffic`, `rumor_sources` and `transactions` give a protocol something to do, with the
   helpers in `activity`. `default_size` chooses nodes and duration.

@@ -15,6 +15,7 @@ from typing import Any, NamedTuple
 from splitbrain.scenarios.checks.rounding import round_up
 from splitbrain.scenarios.completion.conditions import Conditions
 from splitbrain.scenarios.completion.guarantees import Guarantee
+from splitbrain.scenarios.completion.reasons import Reason
 from splitbrain.scenarios.completion.unbounded_checks import lacks_bound
 from splitbrain.scenarios.model import AUTO, Omission, Scenario, split_entry
 from splitbrain.sim.units import format_duration
@@ -63,7 +64,7 @@ def complete_checks(
         return any(_demands(entry.data, guarantee) for entry in listed)
 
     own = [
-        Entry(_item(guarantee.check, guarantee.written_options), bool(guarantee.bound_us))
+        Entry(_item(guarantee.check, guarantee.written_options), _has_bound(guarantee))
         for guarantee in chosen
         if not is_listed(guarantee)
     ]
@@ -75,40 +76,50 @@ def complete_checks(
 def _choose(
     guarantees: Iterable[Guarantee], draft: Scenario, conditions: Conditions
 ) -> tuple[list[Guarantee], list[Guarantee]]:
-    """Return the guarantees that ``auto`` checks, and those that it leaves out, with the reason."""
+    """Return the guarantees that ``auto`` checks, and those that it leaves out, with the reason.
+
+    One that is checked without its bound is in both lists.
+    """
     chosen: dict[tuple[str, str], Guarantee] = {}  # by check and detector
     left_out = []
     # A transaction's deadline counts from its start, if that is after the faults.
     first_call_us = min((item.at_us for item in draft.workload), default=0)
     start_us = max(conditions.faults_end_us, first_call_us)
+    # Where wrong clocks once ruled out every bound, a file chose its duration for its own checks.
+    has_wrong_clocks = bool(conditions.unsteady_clocks) and draft.release.widens_search
+    has_own_checks = has_wrong_clocks and bool(draft.checks)
     for guarantee in guarantees:
         if not guarantee.is_in_auto:
-            if guarantee.why_not_in_auto:
-                left_out.append(replace(guarantee, unless=guarantee.why_not_in_auto))
-            continue
+            if not guarantee.why_not_in_auto:
+                continue
+            guarantee = replace(guarantee, unless=guarantee.why_not_in_auto)
         why = guarantee.unless
         due_us = start_us + guarantee.bound_us
         is_too_short = guarantee.bound_us and due_us >= draft.duration_us
         # A protocol with nothing else to check keeps the check, which then asks for a longer run.
-        has_safety = any(not other.bound_us for other in chosen.values())
-        if not why and is_too_short and has_safety and not conditions.nemesis_us:
+        has_other = has_own_checks or any(not other.bound_us for other in chosen.values())
+        if not why and is_too_short and has_other and not conditions.nemesis_us:
             needed = format_duration(round_up(due_us, digits=2))
             bound = format_duration(guarantee.bound_us)
-            why = f"the run ends before its time bound of {bound}; that needs `duration: {needed}`"
+            why = Reason.SHORT_RUN(bound=bound, duration=needed)
         if why:
             left_out.append(replace(guarantee, unless=why))
-        else:
+        if not why or (guarantee.unless and guarantee.lacks_only_bound):
             chosen[guarantee.check, guarantee.detector] = guarantee
     return list(chosen.values()), left_out
+
+
+def _has_bound(guarantee: Guarantee) -> bool:
+    return bool(guarantee.bound_us) and not guarantee.unless
 
 
 def _omission(guarantee: Guarantee, checked: Iterable[Guarantee]) -> Omission:
     if guarantee.subject:
         return Omission(guarantee.subject, guarantee.unless)
+    name = f"{guarantee.check} of {guarantee.detector}" if guarantee.detector else guarantee.check
     if any((one.check, one.detector) == (guarantee.check, guarantee.detector) for one in checked):
-        return Omission(f"the time bound of {guarantee.check}", guarantee.unless)
-    of_detector = f" of {guarantee.detector}" if guarantee.detector else ""
-    return Omission(guarantee.check + of_detector, guarantee.unless)
+        return Omission(f"the time bound of {name}", guarantee.unless)
+    return Omission(name, guarantee.unless)
 
 
 def _complete_listed(

@@ -10,6 +10,7 @@ from splitbrain.scenarios.checks.owed_transactions import decision_timeouts_us
 from splitbrain.scenarios.checks.tolerance import parameters_of
 from splitbrain.scenarios.completion.conditions import Conditions
 from splitbrain.scenarios.completion.guarantees import Guarantee, first_reason
+from splitbrain.scenarios.completion.reasons import Reason
 from splitbrain.scenarios.model import AUTO, Scenario
 
 
@@ -21,7 +22,7 @@ def commit_guarantees(scenario: Scenario, node: Any, conditions: Conditions) -> 
     yield Guarantee("atomic-commit", bound_us, unless)
     # Only what a transaction reads can show that another one was not atomic.
     has_reads = any(item.arguments.get("read") for item in scenario.workload)
-    no_reads = "" if has_reads or _will_be_read_back(scenario) else "no transaction reads anything"
+    no_reads = "" if has_reads or _will_be_read_back(scenario) else Reason.NO_READS()
     yield Guarantee("atomic-transactions", unless=conditions.byzantine or no_reads)
     # Each run decides from its own faults which transactions must still commit.
     if scenario.release.demands_service and not conditions.byzantine:

@@ -21,12 +21,14 @@ from splitbrain.scenarios.checks.network_summary import (
     total_drift_ppm,
     upper_limit_us,
 )
+from splitbrain.scenarios.completion.reasons import Reason
 from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.runs.fault_entries import name_fault
 from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec, find_kinds_by_name
-from splitbrain.sim.links.links import LinkSpec
+from splitbrain.sim.links.links import LinkSpec, link_mapping
 from splitbrain.sim.topology.topology import GraphTopology
+from splitbrain.sim.units import format_duration
 
 RISK = 1e-6
 """Where a bound depends on chance, the probability with which a correct protocol may miss it."""
@@ -52,7 +54,6 @@ _BYZANTINE_KINDS = (
     *("twin", "link:corrupt-deliver", "disk:corrupt"),
     *(f"disk:{kind}" for kind in _LOSSY_DISKS),
 )
-_REPEATS = "repeats until the end of the run; limit it with `until`"
 
 
 @dataclass(frozen=True, slots=True)
@@ -75,6 +76,8 @@ class Conditions:
         unmodelled_for_detector: The same for a detector, which allows for such an offset too, and
             needs links only to the nodes that it monitors.
         endless: Why the faults may never be over.
+        lossy: Why a guarantee that needs reliable links does not apply.
+        has_heavy_tail: Whether some latency has no upper limit.
         untimed: Why messages may arrive after a gap or a delay of unknown length.
     """
 
@@ -91,17 +94,14 @@ class Conditions:
     unmodelled_for_gossip: str
     unmodelled_for_detector: str
     endless: str
+    lossy: str
+    has_heavy_tail: bool
     untimed: str
 
     @property
     def max_down(self) -> int:
         """The largest number of nodes that may be down at the end."""
         return len(self.down) + self.unnamed_down
-
-    @property
-    def lossy(self) -> str:
-        """Why a guarantee that needs reliable links does not apply, or ""."""
-        return "messages are lost until the end of the run" if self.network.loss else ""
 
     def with_drift(self, time_us: int) -> int:
         """Return how long a time on one clock can last on another, or in real time."""
@@ -137,6 +137,8 @@ def conditions_of(scenario: Scenario) -> Conditions:
         unmodelled_for_gossip=why_unmodelled(allows_offsets=scenario.release.widens_search),
         unmodelled_for_detector=why_unmodelled(allows_offsets=is_local, is_local=is_local),
         endless=next(_endless_faults(scenario), ""),
+        lossy=next(_lasting_losses(scenario, summary), ""),
+        has_heavy_tail=any(map(_has_heavy_tail, filter(None, links))),
         untimed=next(_untimed_faults(scenario), ""),
     )
 
@@ -283,14 +285,29 @@ def _endless_faults(scenario: Scenario) -> Iterator[str]:
         if planned_end_us(fault, scenario) is None and not is_tolerable:
             yield _why_endless(fault, scenario)
     if any(map(repeats_until_end, scenario.raw.get("faults") or ())):
-        yield f"a fault {_REPEATS}"
+        yield Reason.REPEATS(fault="a fault")
 
 
 def _why_endless(fault: f.Fault, scenario: Scenario) -> str:
     if _repeats_with_ends(fault):
-        return f"{name_fault(fault)} {_REPEATS}"
-    verb = "is not sure to end" if _may_be_ended(fault, scenario) else "never ends"
-    return f"{name_fault(fault)} {verb}; give it a length with `for`"
+        return Reason.REPEATS(fault=name_fault(fault))
+    reason = Reason.UNCERTAIN_END if _may_be_ended(fault, scenario) else Reason.ENDLESS
+    return reason(fault=name_fault(fault))
+
+
+def _lasting_losses(scenario: Scenario, summary: NetworkSummary) -> Iterator[str]:
+    for fault in summary.lasting:
+        if isinstance(fault, f.Link) and (fault.loss or fault.corrupt):
+            yield Reason.LASTING_LOSS(fault=name_fault(fault))
+    has_common_loss = "loss" in link_mapping(scenario.raw.get("link"))
+    for link in filter(None, summary.node_links):
+        if link.loss and has_common_loss and scenario.loss_until_us is None:
+            until_us = _faults_end_us(scenario) or SECOND
+            yield Reason.LINK_LOSS(until=format_duration(until_us))
+        elif link.loss or link.corrupt:
+            yield Reason.LOSSY_LINK_KEY(key="loss" if link.loss else "corrupt")
+        elif link.burst and scenario.link_losses_end_us is None:
+            yield Reason.LOSSY_LINK_KEY(key="burst")
 
 
 def _repeats_with_ends(fault: f.Fault) -> bool:
@@ -325,18 +342,18 @@ def _untimed_faults(scenario: Scenario) -> Iterator[str]:
 def _byzantine_faults(scenario: Scenario, links: Iterable[LinkSpec | None]) -> Iterator[str]:
     for fault in scenario.faults:
         if isinstance(fault, f.Twin):
-            yield "a twin is Byzantine, and the protocol tolerates only crashes"
+            yield Reason.TWIN()
         elif isinstance(fault, f.Disk) and (fault.kind in _LOSSY_DISKS or not fault.detected):
-            yield f"{name_fault(fault)} can destroy data that the protocol takes to be durable"
+            yield Reason.LOST_DATA(fault=name_fault(fault))
     for link in (*links, *scenario.faults):
         if isinstance(link, LinkSpec | f.Link) and link.corrupt and link.corrupt_mode == "deliver":
-            yield "corrupted messages are delivered, and the protocol trusts what it receives"
+            yield Reason.CORRUPTION()
     if isinstance(nemesis := scenario.nemesis, NemesisSpec):
         for name, _ in nemesis.kind_names_and_options:
             for kind in find_kinds_by_name(name):
                 is_drawn = nemesis.mode == "safety" or not kind.harm
                 if is_drawn and kind.name in _BYZANTINE_KINDS:
-                    yield f"the nemesis draws {kind.name}, which the protocol does not tolerate"
+                    yield Reason.BYZANTINE_NEMESIS(kind=kind.name)
 
 
 def _unsteady_clocks(scenario: Scenario) -> Iterator[str]:
@@ -363,22 +380,17 @@ def _tolerated_drift_ppm(scenario: Scenario) -> int:
     return drift_ppm if scenario.release.widens_search and drift_ppm <= MAX_DRIFT_PPM else 0
 
 
-def no_bound(circumstance: str, remedy: str) -> str:
-    """Say in which circumstance no time bound is known, and what would give one."""
-    return f"no time bound is known {circumstance}; one can be derived {remedy}"
-
-
 def _unmodelled_settings(
     scenario: Scenario, links: Iterable[LinkSpec | None], *, is_local: bool = False
 ) -> Iterator[str]:
     """Yield why no bound is known. With ``is_local``, nodes need links only to their neighbours."""
     for key, value in scenario.raw.items():
         if value and key not in MODELLED_KEYS:
-            yield no_bound(f"with `{key}`", "without that key")
+            yield Reason.KEY(key=key)
     if isinstance(scenario.nemesis, NemesisSpec):
-        yield no_bound("under this nemesis", "under `nemesis: auto`")
+        yield Reason.NEMESIS()
     elif scenario.nemesis == AUTO and fault_model(scenario).nodes_that("stop"):
-        yield no_bound("if the nemesis leaves nodes down", "if the nodes may recover")
+        yield Reason.NEMESIS_STOPS()
     topology = scenario.topology
     if is_local and isinstance(topology, GraphTopology) and topology.mode == "links":
         links = topology.configured_links()
@@ -386,42 +398,43 @@ def _unmodelled_settings(
         yield from _unmodelled_link_settings(link, scenario)
     for fault in scenario.faults:
         if fault.affects in ("disk", "speed") and planned_end_us(fault, scenario) is None:
-            yield no_bound(f"after {name_fault(fault)}", "if you give it a length with `for`")
+            yield Reason.SLOWDOWN(fault=name_fault(fault))
         is_reconfiguration = isinstance(fault, f.Restart) and fault.parameters is not None
         if is_reconfiguration or fault.acts_at_restart:
-            yield no_bound(f"after {name_fault(fault)}", "without that fault")
+            yield Reason.FAULT(fault=name_fault(fault))
 
 
 def _unmodelled_clocks(scenario: Scenario, *, allows_offsets: bool) -> Iterator[str]:
     # A drift changes how long a timer takes, even for a process that never reads its clock.
     if total_drift_ppm(scenario, scenario.faults) > _tolerated_drift_ppm(scenario):
         limit_ppm = MAX_DRIFT_PPM if scenario.release.widens_search else 0
-        yield no_bound("if the clocks drift so much", f"if all `ppm` add up to at most {limit_ppm}")
+        yield Reason.DRIFT(ppm=limit_ppm)
     if not spec_of(scenario.kinds.classes[0]).clock:
         return
     for fault in scenario.faults:
         if fault.affects == "clock" and not isinstance(fault, f.ClockDrift):
-            yield no_bound(f"after {name_fault(fault)}", "without that fault")
+            yield Reason.FAULT(fault=name_fault(fault))
     has_offsets = any(offset_us for offset_us, _ in scenario.clocks.values())
     is_refused = has_offsets if scenario.release.widens_search else bool(scenario.clocks)
     if is_refused and not allows_offsets:
-        yield no_bound("with an `offset` in `clocks`", "without that key")
+        yield Reason.OFFSET()
     if _nemesis_changes_clocks(scenario):
-        remedy = "with `assumptions: {max_clock_skew: 0s, max_drift: 0}`"
-        yield no_bound("if the nemesis changes the nodes' clocks", remedy)
+        yield Reason.NEMESIS_CLOCKS()
 
 
 def _unmodelled_link_settings(link: LinkSpec | None, scenario: Scenario) -> Iterator[str]:
     if link is None:
-        remedy = "if every node has a direct link to every other"
-        if len(scenario.nodes) > MAX_NODES_WITH_OWN_LINKS:
-            remedy += f", for up to {MAX_NODES_WITH_OWN_LINKS} nodes"
-        yield no_bound("for this `topology`", remedy)
+        is_large = len(scenario.nodes) > MAX_NODES_WITH_OWN_LINKS
+        limit = f", for up to {MAX_NODES_WITH_OWN_LINKS} nodes" if is_large else ""
+        yield Reason.TOPOLOGY(limit=limit)
         return
     for field in fields(link):
         if getattr(link, field.name) and field.name not in MODELLED_LINK_FIELDS:
             key = field.name.removesuffix("_bps")
-            yield no_bound(f"for a link with `{key}`", "without that key")
-    if None in map(upper_limit_us, (link.latency, link.reorder_extra or link.latency)):
-        remedy = "for a range such as 1ms..50ms, or for `pareto` with a `cap`"
-        yield no_bound("for a latency without an upper limit", remedy)
+            yield Reason.LINK_KEY(key=key)
+    if _has_heavy_tail(link):
+        yield Reason.HEAVY_TAIL()
+
+
+def _has_heavy_tail(link: LinkSpec) -> bool:
+    return None in map(upper_limit_us, (link.latency, link.reorder_extra or link.latency))

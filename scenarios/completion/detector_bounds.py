@@ -23,9 +23,9 @@ from splitbrain.scenarios.checks.network_summary import Network
 from splitbrain.scenarios.completion.conditions import (
     RISK,
     Conditions,
-    no_bound,
     planned_end_us,
 )
+from splitbrain.scenarios.completion.reasons import Reason
 from splitbrain.scenarios.model import Scenario
 from splitbrain.sim.faults import faults as f
 
@@ -134,14 +134,12 @@ def timeouts_of(fresh: Estimator, arrivals: Arrivals) -> Timeouts:
         creep_us = _creep_us(fresh, arrivals)
         timeouts = _measure_timeouts(fresh, arrivals, creep_us or 0)
     except Exception as error:  # in a user's estimator; a run that meets it shows the user's line
-        return Timeouts(guess_us, None, f"the estimator raised {error!r} on trial heartbeats")
+        return Timeouts(guess_us, None, Reason.BROKEN_ESTIMATOR(error=repr(error)))
     if creep_us is None:
-        circumstance = "for a detector that needs synchronized clocks, if they drift"
         longest_us = min(timeouts.longest_us, _MAX_TIMEOUT * arrivals.interval_us)
-        return Timeouts(longest_us, None, no_bound(circumstance, "without the drift"))
+        return Timeouts(longest_us, None, Reason.ACCUMULATED_DRIFT())
     if timeouts.longest_us > _MAX_TIMEOUT * arrivals.interval_us:
-        circumstance = f"if the timeout can exceed {_MAX_TIMEOUT:,} intervals"
-        return Timeouts(guess_us, None, no_bound(circumstance, "for a shorter timeout"))
+        return Timeouts(guess_us, None, Reason.LONG_TIMEOUT(intervals=f"{_MAX_TIMEOUT:,}"))
     return timeouts
 
 

@@ -17,7 +17,6 @@ from splitbrain.scenarios.checks.rounding import round_up
 from splitbrain.scenarios.completion.conditions import (
     RISK,
     Conditions,
-    no_bound,
     planned_end_us,
 )
 from splitbrain.scenarios.completion.detector_bounds import Arrivals, arrivals_of, timeouts_of
@@ -26,12 +25,12 @@ from splitbrain.scenarios.completion.guarantees import (
     first_reason,
     unmodelled_parameters,
 )
+from splitbrain.scenarios.completion.reasons import Reason
 from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.runs.fault_entries import name_fault
 from splitbrain.sim.faults.faults import CrashLoop, Fire, Recover, Restart
 from splitbrain.sim.topology.topology import GraphTopology
 from splitbrain.sim.units import format_duration
-
-_TOO_SHORT = "the timeout can be too short for a heartbeat that is late; give it more margin"
 
 
 def detector_guarantees(
@@ -53,6 +52,7 @@ def detector_guarantees(
     orphaned = _why_orphaned(scenario, conditions)
     has_crash = bool(conditions.max_down or conditions.nemesis_us)
     longest_outage_us = _longest_outage_us(scenario) if scenario.release.demands_service else 0
+    hidden = Reason.HIDDEN_OUTAGE(delay=format_duration(arrivals.stale_us))
 
     for name, fresh in node.detectors:
         longest_us, mistaken_us, unbounded = timeouts_of(fresh, arrivals)
@@ -65,61 +65,90 @@ def detector_guarantees(
         bound_us = max(detection_us, (mistaken_us or 0) + 2 * heard_us)
         unsettled = first_reason(unknown, conditions.endless)
         too_short = _why_too_short(fresh, arrivals) if mistaken_us is None else ""
-        inaccurate = first_reason(unsettled, conditions.lossy, too_short)
+        inaccurate = first_reason(
+            conditions.byzantine, conditions.endless, conditions.lossy, unknown, too_short
+        )
         incomplete = unknown or orphaned
         guarantee = partial(Guarantee, detector=name if len(node.detectors) > 1 else "")
 
         # Where only one half of ◇P can be demanded, that half replaces it.
         has_only_completeness = bool(inaccurate) and not incomplete
         imperfect = inaccurate or incomplete
-        if has_only_completeness and not has_crash:
+        # Detection counts from a crash, when a fault may be holding back heartbeats.
+        timely_us = bound_us + arrivals.stale_us
+        is_outage_long = longest_outage_us > conditions.with_drift(timely_us) and not unknown
+        untimely = first_reason(unsettled, too_short, orphaned)
+        visible = _visible_check(scenario, node, conditions, detection_us, is_hasty=bool(too_short))
+        # The bound of completeness is known, but no outage lasts that long.
+        has_only_short_outages = (
+            visible == "strong-completeness"
+            and has_only_completeness
+            and not has_crash
+            and not (is_outage_long and not untimely)
+        )
+        if has_only_completeness and not (has_crash or has_only_short_outages):
             imperfect += " (completeness alone needs a node that crashes for good)"
-        yield guarantee("eventually-perfect", bound_us, imperfect)
-        # This check and the next count from a crash, when a fault may be holding back heartbeats.
+        yield guarantee(
+            "eventually-perfect",
+            bound_us,
+            imperfect,
+            lacks_only_bound=visible == "eventually-perfect",
+        )
+        lacks_completeness_bound = visible == "strong-completeness" and bool(unknown)
         yield guarantee(
             "strong-completeness",
             detection_us + arrivals.stale_us,
             incomplete,
-            is_in_auto=has_only_completeness and has_crash,
+            is_in_auto=(has_only_completeness and has_crash) or lacks_completeness_bound,
+            why_not_in_auto=Reason.SHORT_OUTAGE() if has_only_short_outages else "",
+            lacks_only_bound=lacks_completeness_bound or has_only_short_outages,
         )
         # The checks above look only at the nodes that stay down.
-        timely_us = bound_us + arrivals.stale_us
-        due_us = conditions.with_drift(timely_us)
-        is_outage_hidden = bound_us < longest_outage_us <= due_us and not unknown
+        is_outage_hidden = bound_us < longest_outage_us and not (is_outage_long or unknown)
         yield guarantee(
             "timely-detection",
             timely_us,
-            first_reason(unsettled, too_short, orphaned),
-            is_in_auto=longest_outage_us > due_us and not unknown,
-            why_not_in_auto=_why_hidden(arrivals) if is_outage_hidden else "",
+            untimely,
+            is_in_auto=is_outage_long,
+            why_not_in_auto=hidden if is_outage_hidden else "",
             options=_tolerated_mistakes(scenario, arrivals, heard_us),
         )
+        lacks_accuracy_bound = visible == "eventual-strong-accuracy" and bool(unknown)
         yield guarantee(
             "eventual-strong-accuracy",
             bound_us,
             inaccurate,
-            is_in_auto=bool(orphaned) and not inaccurate,
+            is_in_auto=(bool(orphaned) and not inaccurate) or lacks_accuracy_bound,
+            lacks_only_bound=lacks_accuracy_bound,
         )
 
 
-def _why_hidden(arrivals: Arrivals) -> str:
-    """Say why an outage that exceeds the timeout need not be detected."""
-    return (
-        f"the other faults may hold a heartbeat back for {format_duration(arrivals.stale_us)}, "
-        "which can hide a crash that ends; try the crash without them"
-    )
+def _visible_check(
+    scenario: Scenario, node: Any, conditions: Conditions, detection_us: int, *, is_hasty: bool
+) -> str:
+    """Return the strongest check that a run can be seen to meet without a bound, or "".
+
+    A detector ``is_hasty`` if its timeout can be too short for a heartbeat that is on time.
+    """
+    if conditions.byzantine or not scenario.release.widens_search:
+        return ""
+    has_crash = bool(conditions.max_down or conditions.nemesis_us)
+    outage_us = _longest_outage_us(scenario)
+    is_complete = node.initial_grace_us is not None and not _why_orphaned(scenario, conditions)
+    if is_hasty or conditions.endless or conditions.lossy or conditions.has_heavy_tail:
+        may_detect = has_crash or outage_us > node.interval_us
+        return "strong-completeness" if is_complete and may_detect else ""
+    if is_complete and (has_crash or outage_us > detection_us):
+        return "eventually-perfect"
+    return "eventual-strong-accuracy"
 
 
 def _why_too_short(fresh: Estimator, arrivals: Arrivals) -> str:
     """Say why an estimator may never stop suspecting a live peer."""
     without_offsets = timeouts_of(fresh, replace(arrivals, skew_us=0))
     if without_offsets.mistaken_us is None:
-        return _TOO_SHORT
-    skew = format_duration(arrivals.skew_us)
-    return (
-        f"the detector needs synchronized clocks, and the offsets in `clocks` can make a heartbeat "
-        f"seem {skew} late; remove them, or add {skew} to its margin (`delta` for nfd-s)"
-    )
+        return Reason.SHORT_TIMEOUT()
+    return Reason.UNSYNCHRONIZED(skew=format_duration(arrivals.skew_us))
 
 
 def _why_unmodelled(scenario: Scenario, node: Any, conditions: Conditions) -> Iterator[str]:
@@ -127,9 +156,10 @@ def _why_unmodelled(scenario: Scenario, node: Any, conditions: Conditions) -> It
     yield unmodelled_parameters(scenario, "peers", "monitors")
     yield conditions.untimed
     if node.initial_grace_us is None:
-        yield "with `initial_grace: null`, a peer may never be suspected; give it a duration"
-    if any(isinstance(fault, Fire) and fault.type != "Expire" for fault in scenario.faults):
-        yield no_bound("if `fire` can send a heartbeat early", "without that fault")
+        yield Reason.NO_GRACE()
+    for fault in scenario.faults:
+        if isinstance(fault, Fire) and fault.type != "Expire":  # it may send a heartbeat early
+            yield Reason.FAULT(fault=name_fault(fault))
 
 
 def _why_orphaned(scenario: Scenario, conditions: Conditions) -> str:
@@ -146,10 +176,7 @@ def _why_orphaned(scenario: Scenario, conditions: Conditions) -> str:
         group = dict.fromkeys((node, *topology.neighbours(node)))
         n_spared = sum(member not in conditions.down for member in group)
         if 1 < len(group) < len(nodes) and n_spared <= unnamed_down:
-            return (
-                f"{node} may stay down with all its neighbours, and no other node monitors it; "
-                "let fewer nodes stay down, or name them"
-            )
+            return Reason.ORPHAN(node=node)
     return ""
 
 

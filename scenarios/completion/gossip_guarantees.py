@@ -13,37 +13,60 @@ from splitbrain.scenarios.completion.guarantees import (
     first_reason,
     unmodelled_parameters,
 )
+from splitbrain.scenarios.completion.reasons import Reason
 from splitbrain.scenarios.completion.rumor_sources import first_running_survives
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.class_loading import is_bundled_protocol
 from splitbrain.scenarios.traffic.spec import WorkItem
+from splitbrain.sim.topology.topology import GraphTopology
 
+_CYCLES_PER_HOP = 3  # a guess, which only sets the default duration
 _MIN_EXCHANGED = 0.01  # the least probability that both a gossip request and its answer arrive
 
 
 def gossip_guarantees(scenario: Scenario, site: Any, conditions: Conditions) -> Iterator[Guarantee]:
     """Yield the guarantee that every rumor reaches every live node."""
+    ruled_out = first_reason(*_why_ruled_out(scenario, site, conditions))
     unless = first_reason(
+        ruled_out,
         conditions.unmodelled_for_gossip,
         unmodelled_parameters(scenario, "members", "neighbours", "connection_limit"),
-        conditions.endless,
     )
-    if not unless and (1 - conditions.network.loss) ** 2 < _MIN_EXCHANGED:
-        unless = "a link loses almost every message until the end of the run"
-    if not unless and site.k is not None:
-        unless = (
-            f"with `k: {site.k}`, a rumor may die out before it reaches everyone; "
-            "`parameters: {k: null}` keeps it spreading"
-        )
-    if not unless and not _rumors_survive(scenario, site, conditions):
-        unless = "a rumor may be lost with its source, which may crash before passing it on"
     cycle_us = site.period_us + 2 * conditions.network.slowest_us
     cycles = _cycles_to_spread(site, len(scenario.nodes), conditions)
     if scenario.release.widens_search:
         cycles += min(cycles, _cycles_lost_to_offsets(scenario, site))
-    yield Guarantee("delivered-to-all", cycles * cycle_us, unless)
-    if not unless and scenario.release.widens_search and not is_bundled_protocol(type(site)):
+        cycles += _CYCLES_PER_HOP * _further_hops(scenario)
+    yield Guarantee("delivered-to-all", cycles * cycle_us, unless, lacks_only_bound=not ruled_out)
+    if not ruled_out and scenario.release.widens_search and not is_bundled_protocol(type(site)):
         yield Guarantee("recovers", options={"may_refuse": []})
+
+
+def _why_ruled_out(scenario: Scenario, site: Any, conditions: Conditions) -> Iterator[str]:
+    yield conditions.byzantine
+    yield conditions.endless
+    if (1 - conditions.network.loss) ** 2 < _MIN_EXCHANGED:
+        yield Reason.TOTAL_LOSS()
+    if site.k is not None:
+        yield Reason.DIES_OUT(k=site.k)
+    if not _rumors_survive(scenario, site, conditions):
+        yield Reason.LOST_SOURCE()
+
+
+def _further_hops(scenario: Scenario) -> int:
+    """Return how many hops beyond its neighbours it takes to reach all nodes from the first."""
+    topology = scenario.topology
+    if not isinstance(topology, GraphTopology) or topology.mode != "links":
+        return 0
+    frontier = [scenario.nodes[0]]
+    reached = set(frontier)
+    hops = 0
+    while frontier:
+        adjacent = (other for node in frontier for other in topology.neighbours(node))
+        frontier = [node for node in dict.fromkeys(adjacent) if node not in reached]
+        reached.update(frontier)
+        hops += bool(frontier)
+    return max(0, hops - 1)
 
 
 def _cycles_to_spread(site: Any, n_nodes: int, conditions: Conditions) -> int:

@@ -13,8 +13,9 @@ from importlib import import_module
 from typing import Any
 
 from splitbrain.scenarios.checks.rounding import round_up
-from splitbrain.scenarios.completion.conditions import Conditions, no_bound
-from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.completion.conditions import Conditions
+from splitbrain.scenarios.completion.reasons import Reason
+from splitbrain.scenarios.model import UNKNOWN_BOUND, Scenario
 from splitbrain.scenarios.process.profiles import Profile
 from splitbrain.sim.units import format_duration
 
@@ -30,6 +31,7 @@ class Guarantee:
         check: The check's id.
         bound_us: Its time bound, or 0 for a safety property. With ``unless``, it is only a guess.
         unless: Why this scenario cannot demand it, or "".
+        lacks_only_bound: Whether ``auto`` checks it despite either reason, with an unknown bound.
         detector: The failure detector that it is about, if there are several.
         is_in_auto: Whether ``checks: auto`` includes it. The others apply only if they are listed.
         why_not_in_auto: The reason for leaving it out, if a user would expect it to be included.
@@ -47,6 +49,7 @@ class Guarantee:
     options: Mapping[str, Any] = field(default_factory=dict)
     subject: str = ""
     sets_duration: bool = True
+    lacks_only_bound: bool = False
 
     @property
     def written_options(self) -> dict[str, Any]:
@@ -54,7 +57,9 @@ class Guarantee:
         options = dict(self.options)
         if self.detector:
             options["detector"] = self.detector
-        if self.bound_us:
+        if self.unless and self.lacks_only_bound:
+            options["bound"] = UNKNOWN_BOUND
+        elif self.bound_us:
             options["bound"] = format_duration(self.bound_us)
         return options
 
@@ -66,12 +71,12 @@ def guarantees_of(scenario: Scenario, profile: Profile, conditions: Conditions) 
     """
     # A seeded bug must meet the same bounds as the correct protocol.
     process = replace(scenario, mistake=None).maker()(scenario.nodes[0])
-    return [
-        replace(guarantee, bound_us=round_up(conditions.with_drift(guarantee.bound_us), 2))
-        if guarantee.bound_us
-        else guarantee
-        for guarantee in _function(profile.guarantees)(scenario, process, conditions)
-    ]
+    guarantees = []
+    for guarantee in _function(profile.guarantees)(scenario, process, conditions):
+        bound_us = guarantee.bound_us and round_up(conditions.with_drift(guarantee.bound_us), 2)
+        lacks_only_bound = guarantee.lacks_only_bound and scenario.release.widens_search
+        guarantees.append(replace(guarantee, bound_us=bound_us, lacks_only_bound=lacks_only_bound))
+    return guarantees
 
 
 def activity_for(scenario: Scenario, profile: Profile, conditions: Conditions) -> dict[str, Any]:
@@ -98,4 +103,4 @@ def first_reason(*reasons: str) -> str:
 def unmodelled_parameters(scenario: Scenario, *names: str) -> str:
     """Say that no bound is known if the scenario sets one of these parameters, or return ""."""
     given = [name for name in names if scenario.parameters.get(name) is not None]
-    return no_bound(f"with the parameter `{given[0]}`", "without it") if given else ""
+    return Reason.PARAMETER(key=given[0]) if given else ""

@@ -10,13 +10,14 @@ from typing import Any
 from splitbrain.scenarios.checks import raft_timing
 from splitbrain.scenarios.checks.connectivity import can_last
 from splitbrain.scenarios.checks.rounding import round_up
-from splitbrain.scenarios.completion.conditions import RISK, Conditions, no_bound, planned_end_us
+from splitbrain.scenarios.completion.conditions import RISK, Conditions, planned_end_us
 from splitbrain.scenarios.completion.guarantees import (
     MIN_FAILURE,
     Guarantee,
     first_reason,
     unmodelled_parameters,
 )
+from splitbrain.scenarios.completion.reasons import Reason
 from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.runs.fault_entries import name_fault
 from splitbrain.sim.check.catch_up import CATCH_UP
@@ -31,39 +32,42 @@ def raft_guarantees(scenario: Scenario, server: Any, conditions: Conditions) -> 
     yield Guarantee("replicated-log", unless=conditions.byzantine)
     stale_reads = ""
     if options.reads == "lease" and conditions.unsteady_clocks:
-        stale_reads = f"leases rely on clocks, and {conditions.unsteady_clocks}"
+        stale_reads = Reason.LEASES(clocks=conditions.unsteady_clocks)
     yield Guarantee("linearizable", unless=conditions.byzantine or stale_reads)
 
     _, longest_us = options.election_timeout_us
     slowest_us = conditions.network.slowest_us
-    unless = first_reason(
-        conditions.unmodelled,
-        unmodelled_parameters(scenario, "members", "voters", "learners"),
-        "the workload may change the leader or the voters" if scenario.workload else "",
+    ruled_out = first_reason(
+        conditions.byzantine,
         _why_endless(scenario, conditions),
         conditions.lossy,
+        Reason.NO_MAJORITY() if 2 * conditions.max_down >= n_nodes else "",
     )
-    if not unless and 2 * conditions.max_down >= n_nodes:
-        unless = "a majority may be missing at the end"
+    unless = first_reason(
+        ruled_out,
+        conditions.unmodelled,
+        unmodelled_parameters(scenario, "members", "voters", "learners"),
+        Reason.WORKLOAD() if scenario.workload else "",
+    )
     # On a follower's fast clock, both the messages and the leader's heartbeats seem late.
     lateness_us = conditions.with_drift(options.heartbeat_us) - options.heartbeat_us
     seeming_us = conditions.with_drift(slowest_us) + ceil(lateness_us / raft_timing.BOUNDED_DELAYS)
     network = replace(conditions.network, slowest_us=seeming_us)
     if not unless and (misfit := raft_timing.why_not_bounded(options, network, n_nodes)):
-        unless = no_bound(misfit.circumstance, misfit.remedy)
+        unless = Reason.ELECTIONS(circumstance=misfit.circumstance, timeouts=misfit.timeouts)
     rival_share = raft_timing.rival_share(options, network)
     split_vote = min(0.5, max(MIN_FAILURE, (n_nodes - 1) * rival_share))
     # One round notices the old leader's silence, and one finds the next leader.
     rounds = 2 + ceil(log(RISK) / log(split_vote))
     round_us = longest_us + 4 * slowest_us
     election_us = rounds * round_us
-    yield Guarantee("eventual-leader", election_us, unless)
+    yield Guarantee("eventual-leader", election_us, unless, lacks_only_bound=not ruled_out)
     if scenario.release.demands_service and not conditions.byzantine:
         yield _catch_up(scenario, options, round_us, unless)
     if not unless and (options.batch_us or options.max_uncommitted):
-        unless = no_bound("with `batch` or `max_uncommitted`", "without these parameters")
+        unless = Reason.BATCHES()
     if not unless and 0 < options.session_lifetime_us < scenario.duration_us:
-        unless = "a client's session may expire; `session_lifetime: 0s` keeps it"
+        unless = Reason.SESSIONS()
     yield _progress(scenario, conditions, election_us, unless)
     # Each run decides from its own faults and options whether a majority must serve.
     if scenario.release.demands_service and not conditions.byzantine:
@@ -80,10 +84,7 @@ def _why_endless(scenario: Scenario, conditions: Conditions) -> str:
     is_tolerated = all(can_last(fault) and fault.after is None for fault in endless)
     if not (endless and is_tolerated and scenario.release.demands_service):
         return conditions.endless
-    return (
-        f"{name_fault(endless[0])} has no end; under such a fault, `recovers` with `tolerates` "
-        "checks that a majority serves"
-    )
+    return Reason.TOLERATED(fault=name_fault(endless[0]))
 
 
 def _catch_up(scenario: Scenario, options: Any, round_us: int, unless: str) -> Guarantee:
@@ -95,11 +96,11 @@ def _catch_up(scenario: Scenario, options: Any, round_us: int, unless: str) -> G
     """
     rounds = _CATCH_UP_ROUNDS
     if not unless and not options.fast_backup:
-        unless = no_bound("if the leader backtracks entry by entry", "with `fast_backup: true`")
+        unless = Reason.BACKTRACKING()
     traffic = scenario.traffic
     if not unless and options.snapshot_every and traffic is not None:
         if traffic.machine != "kv" or traffic.loop != "closed":
-            unless = no_bound("for a snapshot of unknown size", "with `snapshot_every: 0`")
+            unless = Reason.SNAPSHOT()
         else:  # a snapshot has an item for each key, and a session for each client
             n_keys = traffic.keys + len(traffic.calls) + len(traffic.also)
             rounds += ceil(n_keys / options.chunk) + ceil(traffic.clients / options.chunk)
@@ -121,17 +122,14 @@ def _progress(
     search_us = client.backoff.cap_us + (conditions.max_down + 1) * client.timeout_us
     bound_us = election_us + search_us + round_trips_us
     if not unless and (client.attempts_max or traffic.loop != "closed"):
-        unless = "a client may give up, or queue more operations than it can perform"
+        unless = Reason.IMPATIENT_CLIENTS()
     # A request that a follower forwards takes three round trips. A client that times out sooner
     # may never see an answer.
     attempt_us = 6 * conditions.network.slowest_us
     if not unless and client.timeout_us <= attempt_us:
         timeout = format_duration(round_up(attempt_us, digits=2))
-        unless = no_bound("at this latency", f"with `traffic.client.timeout: {timeout}`")
+        unless = Reason.CLIENT_TIMEOUT(timeout=timeout)
     if not unless and (client.deadline_us or bound_us) < bound_us:
         deadline = format_duration(round_up(bound_us, digits=2))
-        unless = (
-            "a client may give up before an election has ended; "
-            f"`traffic.client.deadline: {deadline}` lets it wait"
-        )
+        unless = Reason.CLIENT_DEADLINE(deadline=deadline)
     return Guarantee("progress", bound_us, unless, is_in_auto=False)

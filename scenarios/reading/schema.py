@@ -9,11 +9,12 @@ from __future__ import annotations
 from typing import Any, get_args
 
 from splitbrain.protocols.assumptions import CRASH_MODELS
+from splitbrain.scenarios.checks import unknown_bounds
 from splitbrain.scenarios.checks.definition import Check
 from splitbrain.scenarios.checks.histories import SEQUENTIAL_MODELS
 from splitbrain.scenarios.checks.metrics import METRICS
 from splitbrain.scenarios.checks.registry import CHECKS
-from splitbrain.scenarios.model import AUTO
+from splitbrain.scenarios.model import AUTO, UNKNOWN_BOUND
 from splitbrain.scenarios.process.class_loading import Protocol
 from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
 from splitbrain.scenarios.process.node_kinds import NAME as KIND
@@ -297,6 +298,8 @@ def _parameters(check: Check) -> Schema:
             kind = {"enum": [*MAY_BLOCK]}
         if (check.id, name) == ("training-goodput", "at_least"):
             kind = _ref("probability")
+        if name == "bound_us" and check.id in unknown_bounds.CHECKERS:
+            kind = _any(kind, {"const": UNKNOWN_BOUND})
         key = name.removesuffix("_us")
         if default is None and not _has_derived_bound(check):
             required[key] = kind

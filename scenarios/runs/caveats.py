@@ -5,10 +5,15 @@ from __future__ import annotations
 from typing import Literal, NamedTuple
 
 CaveatKind = Literal[
-    "service-not-checked", "service-not-owed", "recovery-not-tested", "calls-not-served"
+    "service-not-checked",
+    "service-not-owed",
+    "recovery-not-tested",
+    "calls-not-served",
+    "guarantee-not-seen",
 ]
-"""Nothing demanded service; only a part of it was demanded; the run had too few late calls; or some
-calls were never served, which may be by design or by chance."""
+"""Nothing demanded service; only a part of it was demanded; the run had too few late calls; some
+calls were never served, which may be by design or by chance; or a guarantee without a time bound
+was not seen to hold."""
 
 
 class Caveat(NamedTuple):

@@ -15,11 +15,9 @@ from typing import Self
 
 from splitbrain.scenarios.checks import recovers, tolerance
 from splitbrain.scenarios.checks.check_names import CheckName
-from splitbrain.scenarios.model import Scenario
-from splitbrain.scenarios.process.class_defaults import bundled_base
 from splitbrain.scenarios.runs.fitting_record import FAIR_BOUND, fitting_of
 from splitbrain.scenarios.runs.result import RunResult
-from splitbrain.scenarios.verdict.bundled_control import as_bundled, run_controls
+from splitbrain.scenarios.verdict.bundled_control import as_bundled, has_changed_class, run_controls
 from splitbrain.scenarios.verdict.experiment import Experiment, Outcome
 from splitbrain.scenarios.verdict.simulator import Simulator
 from splitbrain.sim.check.evidence import Evidence
@@ -41,7 +39,7 @@ class BoundControl(Experiment):
     def owed_by(cls, run: RunResult) -> Self | None:
         """Return the control if a subclass has missed a bound that we have set."""
         fitting = fitting_of(run.scenario)
-        if fitting is None or run.error is not None or not _is_subclass(run.scenario):
+        if fitting is None or run.error is not None or not has_changed_class(run.scenario):
             return None
         has_own_control = (recovers.NAME,) if tolerance.has_control(run.scenario) else ()
         exempt = (*fitting.own_checks, *has_own_control)
@@ -63,12 +61,6 @@ class BoundControl(Experiment):
             for name, result in run.checks
         ]
         return Outcome(f"the bundled class too misses {', '.join(sorted(unfair))}")
-
-
-def _is_subclass(scenario: Scenario) -> bool:
-    """Return whether there is a bundled class to compare with; the user may have changed it."""
-    cls = scenario.kinds.classes[0]
-    return not scenario.kinds.named and bundled_base(cls) not in (None, cls)
 
 
 def _missed_bounds(run: RunResult) -> list[str]:

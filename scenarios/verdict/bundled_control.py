@@ -31,7 +31,7 @@ from splitbrain.scenarios.verdict.recovery_probe import RecoveryProbe, RelapsePr
 from splitbrain.scenarios.verdict.simulator import Simulator
 from splitbrain.sim.validation import FieldError
 
-_CONTROL_SEEDS = 5
+CONTROL_SEEDS = 5
 # Beyond the limits, or with unusual settings, serving within the bound can be a matter of luck. A
 # control that needs only a quarter of it in every seed makes it unlikely that a correct subclass
 # needs all of it.
@@ -101,7 +101,7 @@ def _may_fail_by_chance(run: RunResult) -> bool:
 
 def run_controls(control: Scenario, first_seed: int, simulator: Simulator) -> Iterator[RunResult]:
     """Lazily run a scenario of the bundled class with several seeds."""
-    for seed in range(first_seed, first_seed + _CONTROL_SEEDS):
+    for seed in range(first_seed, first_seed + CONTROL_SEEDS):
         try:
             again = simulator.run_variant(control, seed, check=_check_recovery)
         except FieldError:  # the scenario needs something that only the subclass has
@@ -121,6 +121,12 @@ def _control_scenario(run: RunResult, bound_us: int) -> Scenario:
         checks=(CheckSpec(recovers.NAME, demand),),
         control=ControlFinding("is-control"),
     )
+
+
+def has_changed_class(scenario: Scenario) -> bool:
+    """Return whether the nodes run a subclass or a seeded bug, and so have a control."""
+    cls = scenario.kinds.classes[0]
+    return not scenario.kinds.named and bundled_base(cls) not in (None, cls)
 
 
 def as_bundled(scenario: Scenario) -> Scenario:

@@ -131,7 +131,7 @@ def _may_end_early(scenario: Scenario) -> bool:
 
 
 def _is_decidable(spec: CheckSpec) -> bool:
-    if spec.id not in _DECIDABLE:
+    if spec.id not in _DECIDABLE or spec.has_unknown_bound:
         return False
     path = spec.parameters.get("that")
     return path is None or is_bundled_protocol(invariant_of(path))

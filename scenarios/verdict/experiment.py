@@ -21,6 +21,7 @@ Name = Literal[
     "longer-run",
     "bundled-control",
     "bound-control",
+    "unmet-guarantees",
     "supposition",
     "stranded",
 ]

@@ -81,6 +81,9 @@ class Notes:
         return not self._lacks_late_success()
 
     def _all(self, *, only_caveats: bool) -> list[_Note]:
+        unmet = self._outcomes.get("unmet-guarantees", NOT_OWED)
+        if unmet.replacement is not None:
+            return [_Note(unmet.text)]
         if self._has_finding():
             return []
         if self.late_summary:

@@ -199,6 +199,7 @@ def _copy_findings(run: RunResult, copy: RunResult) -> None:
     copy.situations = run.situations
     copy.wall_s = run.wall_s
     copy.final_calm = run.final_calm
+    copy.unmet = run.unmet
     copy.cluster.warnings[:] = run.cluster.warnings
     for rule, why in run.cluster.inconclusive.items():
         if rule != UNREAD:

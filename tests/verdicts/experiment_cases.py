@@ -64,6 +64,13 @@ class MuteRumor(RumorMongering):
         self.learn_rumor(ctx, op.rumor)
 
 
+class SelfishRumor(RumorMongering):
+    """Spreads a rumor only if it is the first node."""
+
+    def rumors_to_spread(self):
+        return super().rumors_to_spread() if self.me == "n1" else ()
+
+
 @sb.process(clock=True)
 class HangingStore:
     """Ignores every request from ``hangs_us`` on, and the operations named in ``ignored``."""
@@ -140,6 +147,12 @@ LATE_SUSPICION = {
 
 
 MUTE_RUMOR = {"protocol": f"{__name__}:MuteRumor", "nodes": 3, "checks": "auto"}
+SELFISH_RING = {
+    "protocol": f"{__name__}:SelfishRumor",
+    "nodes": 5,
+    "topology": "ring",
+    "checks": "auto",
+}
 HANGING_STORE = {
     "protocol": f"{__name__}:HangingStore",
     "parameters": {"hangs": "1s"},
@@ -171,6 +184,7 @@ CASES = {
     "longer-run": Case(LATE_SUSPICION, "ok", "all 2 checks hold"),
     "bundled-control": Case(EXCUSED_RAFT, "ok", "service was not checked"),
     "bound-control": Case(_unfair_bound(), "unknown", "the bundled class too misses"),
+    "unmet-guarantees": Case(SELFISH_RING, "violated", "and never got it"),
     "supposition": Case(SUPPOSED_RAFT, "violated", "supposing that the crash at 1s had lasted"),
     "stranded": Case(_store(client="c2"), "ok", "client c2 has had no success"),
 }

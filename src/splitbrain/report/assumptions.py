@@ -58,8 +58,6 @@ def completion_lines(completion: Completion | None, *, is_brief: bool = False) -
 
 def _caveat_lines(completion: Completion) -> Iterator[str]:
     yield from _omission_lines(completion.omitted)
-    if completion.assumed.get("checks") == []:
-        yield "  A check that you list yourself, with its `bound` if it has one, is never left out."
     for note in completion.notes:
         yield from _wrapped(f"note: {note}", "")
 

@@ -268,7 +268,8 @@ def test_auto_does_not_convict_a_protocol_whose_assumption_is_broken(case):
 def test_election_timeout_without_a_range_has_no_bound_even_without_latency():
     raw = {"protocol": "raft", "link": {"latency": "0ms"}, "checks": "auto"}
     scenario = sb.load({**raw, "parameters": {"election_timeout": ["150ms", "150ms"]}})
-    assert "split votes" in dict(scenario.completion.omitted)["eventual-leader"]
+    omitted = dict(scenario.completion.omitted)
+    assert "split votes" in omitted["the time bound of eventual-leader"]
 
 
 @pytest.mark.parametrize("parameters", [{"session_lifetime": "50ms"}, {"batch": "2s"}])

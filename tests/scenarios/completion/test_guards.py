@@ -15,6 +15,7 @@ from splitbrain.sim.links.links import LinkSpec
 
 pytestmark = pytest.mark.filterwarnings("ignore::UserWarning")  # some timings are unwise on purpose
 
+LEADER_BOUND = "the time bound of eventual-leader"
 UNMODELLED_KEYS = {
     "service": "1ms",
     "inbox": 100,
@@ -56,7 +57,7 @@ def test_unmodelled_key_leaves_no_bound(key):
 def test_key_that_nobody_has_listed_leaves_no_bound(monkeypatch):
     others = [key for key in conditions.MODELLED_KEYS if key != "random_ties"]
     monkeypatch.setattr(conditions, "MODELLED_KEYS", others)
-    assert "`random_ties`" in omissions(load("raft", random_ties=True))["eventual-leader"]
+    assert "`random_ties`" in omissions(load("raft", random_ties=True))[LEADER_BOUND]
 
 
 def fault(**keys):
@@ -101,9 +102,9 @@ def test_setting_leaves_no_bound(protocol, sections, reason):
 def test_suggested_election_timeout_gives_a_bound(nodes, latency):
     sections = {"nodes": nodes, "link": {"latency": latency}}
     narrow = {"election_timeout": ["150ms", "200ms"]}
-    why = omissions(load("raft", parameters=narrow, **sections))["eventual-leader"]
+    why = omissions(load("raft", parameters=narrow, **sections))[LEADER_BOUND]
     suggested = read_yaml(re.search("`(.*)`", why)[1].encode()).value
-    assert "eventual-leader" not in omissions(load("raft", parameters=suggested, **sections))
+    assert not omissions(load("raft", parameters=suggested, **sections))
 
 
 def test_nemesis_may_depose_the_leader_that_a_listed_crash_hits_beside_its_successor():

@@ -142,7 +142,7 @@ def test_nemesis_needs_no_duration():
     nemesis = {"kinds": ["crash", "partition"], "start": "30s"}
     scenario = sb.load({"protocol": "raft", "nemesis": nemesis, "checks": "auto"})
     assert 30 * sb.SECOND < scenario.nemesis.stop_us <= scenario.duration_us < 60 * sb.SECOND
-    assert check_ids(scenario) == ["replicated-log", "linearizable", "recovers"]
+    assert check_ids(scenario) == ["replicated-log", "linearizable", "eventual-leader", "recovers"]
 
 
 @pytest.mark.parametrize("protocol", CORE_NAMES)
@@ -207,6 +207,7 @@ def test_misspelled_protocol_is_not_also_blamed_for_being_short():
 LEASES = {"reads": "lease", "clock_drift_ppm": 100}
 WRITE = {"at": "1s", "node": "n1", "invoke": "Transact", "with": {"write": {"n2/x": 1}}}
 PUBLISH = {"at": "1s", "node": "n1", "invoke": "Publish", "with": {"rumor": "news"}}
+WITH_LEADER = ["replicated-log", "linearizable", "eventual-leader", "recovers"]
 ELECTION_SAFETY = ["replicated-log", "linearizable", "recovers"]
 
 
@@ -217,10 +218,15 @@ ELECTION_SAFETY = ["replicated-log", "linearizable", "recovers"]
         ("heartbeat", {"link": {"loss": "30%"}}, [], "crashes for good"),
         ("heartbeat", {"link": {"latency": "1ms..3s"}}, [], "too short"),
         ("heartbeat", {"link": {"latency": {"pareto": {"scale": "1ms", "alpha": 2}}}}, [], "limit"),
-        ("heartbeat", {"parameters": {"initial_grace": None}}, [], "initial_grace"),
+        (
+            "heartbeat",
+            {"parameters": {"initial_grace": None}},
+            ["eventual-strong-accuracy"],
+            "initial_grace",
+        ),
         ("phi-accrual", {"faults": [{"at": "1s", "partition": "halves"}]}, [], "never ends"),
         ("gossip", {"parameters": {"k": 2}}, [], "die out"),
-        ("gossip", {"topology": "ring"}, [], "topology"),
+        ("gossip", {"topology": "ring"}, ["delivered-to-all"], "topology"),
         (
             "gossip",
             {"workload": [PUBLISH], "faults": [{"at": "1100ms", "crash": "n1"}]},
@@ -228,7 +234,7 @@ ELECTION_SAFETY = ["replicated-log", "linearizable", "recovers"]
             "source",
         ),
         ("raft", {"faults": [{"at": "1s", "crash": {"random": 3}}]}, ELECTION_SAFETY, "majority"),
-        ("raft", {"link": {"latency": "100ms"}}, ELECTION_SAFETY, "so short"),
+        ("raft", {"link": {"latency": "100ms"}}, WITH_LEADER, "so short"),
         ("raft", {"duration": "6s", "faults": CRASH}, ELECTION_SAFETY, "duration: 7.6s"),
         ("raft", {"faults": [{"at": "1s", "disk": "n1", "fault": "wipe"}]}, [], "durable"),
         (

@@ -1,0 +1,230 @@
+"""Following the remedy of each reason for leaving out a check makes that check run."""
+
+import re
+from dataclasses import dataclass
+from string import Formatter
+from typing import Any, NamedTuple
+
+import pytest
+
+import splitbrain as sb
+from splitbrain.protocols.detectors.timeouts import FixedTimeout
+from splitbrain.scenarios.completion.conditions import conditions_of
+from splitbrain.scenarios.completion.guarantees import guarantees_of
+from splitbrain.scenarios.completion.reasons import Reason
+from splitbrain.scenarios.loader import ScenarioError
+from splitbrain.scenarios.process.profiles import profile_of_kinds
+from splitbrain.scenarios.reading.yaml import read_yaml
+from tests.scenarios.completion.generated import deployed_scenario
+
+pytestmark = [pytest.mark.moderate, pytest.mark.filterwarnings("ignore::UserWarning")]
+
+AS_PRINTED = "the last setting that the reason quotes"
+
+
+class Case(NamedTuple):
+    """A scenario's sections, the check that they cost, and the overrides that follow the remedy."""
+
+    protocol: str
+    sections: dict[str, Any]
+    check: str
+    remedy: Any
+    under: str = ""  # the section of a printed setting
+
+
+@dataclass(frozen=True)
+class Raises(FixedTimeout):
+    def heartbeat(self, sequence, now_us):
+        raise ValueError("broken")
+
+
+def fault(**keys):
+    return {"faults": [{"at": "1s", **keys}]}
+
+
+def detector(sections, remedy, check="eventually-perfect"):
+    return Case("heartbeat", sections, check, remedy)
+
+
+def gossip(sections, remedy):
+    return Case("gossip", sections, "delivered-to-all", remedy)
+
+
+def raft(sections, remedy, check="eventual-leader", under=""):
+    return Case("raft", sections, check, remedy, under)
+
+
+def progress(sections, remedy, **client):
+    traffic = {"clients": 1, "think": "100ms", "client": {"deadline": "1m", **client}}
+    return raft({"checks": ["progress"], "traffic": traffic, **sections}, remedy, "progress")
+
+
+def detectors(**options):
+    return {"parameters": {"detectors": options}}
+
+
+NO_FAULTS = {"faults": []}
+WITH_FOR = {"faults.0.for": "1s"}
+PUBLISH = {"at": "1s", "node": "n1", "invoke": "Publish", "with": {"rumor": "news"}}
+WRITE = {"at": "1s", "node": "n1", "invoke": "Transact", "with": {"write": {"n2/x": 1}}}
+READ = {"at": "2s", "node": "n1", "invoke": "Transact", "with": {"read": ["n2/x"]}}
+TRANSFER = {"at": "1s", "node": "leader", "invoke": "TransferLeadership", "with": {"to": "n2"}}
+OUTAGE = {"at": "5s", "for": "30s", "crash": "n2"}
+CASES = {
+    Reason.TWIN: raft(fault(twin="n1", talks_to="n2"), NO_FAULTS, "linearizable"),
+    Reason.LOST_DATA: raft(fault(disk="n1", fault="wipe"), NO_FAULTS, "linearizable"),
+    Reason.CORRUPTION: raft(
+        {"link": {"corrupt": "1%", "corrupt_mode": "deliver"}}, AS_PRINTED, "linearizable", "link"
+    ),
+    Reason.BYZANTINE_NEMESIS: raft(
+        {"nemesis": {"kinds": ["crash", "twin"]}}, {"nemesis.kinds": ["crash"]}, "linearizable"
+    ),
+    Reason.ENDLESS: detector(fault(partition=[["n1", "n2"]]), WITH_FOR),
+    Reason.UNCERTAIN_END: detector(
+        {"faults": [{"at": "1s", "pause": "n1"}, {"at": "3s", "resume": {"random": 1}}]},
+        WITH_FOR | {"faults.1.optional": True},
+    ),
+    Reason.REPEATS: detector(fault(restart="n1", every="2s"), {"faults.0.until": "4s"}),
+    Reason.TOLERATED: raft(fault(partition={"isolate": "n1"}), None),
+    Reason.LINK_LOSS: detector({"link": {"loss": "5%"}, "faults": [OUTAGE]}, AS_PRINTED),
+    Reason.LASTING_LOSS: detector(fault(link="all", loss="50%"), WITH_FOR),
+    Reason.LOSSY_LINK_KEY: detector({"link": {"corrupt": "1%"}}, {"link": {}}),
+    Reason.KEY: gossip({"service": "1ms"}, {"service": None}),
+    Reason.PARAMETER: gossip({"parameters": {"connection_limit": 1}}, {"parameters": {}}),
+    Reason.LINK_KEY: gossip({"link": {"bandwidth": "1Mbps"}}, {"link": {}}),
+    Reason.NEMESIS: detector({"nemesis": {"kinds": ["crash"]}}, AS_PRINTED),
+    Reason.NEMESIS_STOPS: detector(
+        {"nemesis": "auto", "assumptions": {"crashes": "stop"}}, {"assumptions": None}
+    ),
+    Reason.NEMESIS_CLOCKS: detector(
+        {"nemesis": "auto", "assumptions": {"max_clock_skew": "1s"}}, AS_PRINTED
+    ),
+    Reason.SLOWDOWN: gossip(fault(slow="n1", factor=9), WITH_FOR),
+    Reason.FAULT: detector(fault(clock_step="n1", by="5s"), NO_FAULTS),
+    Reason.DRIFT: gossip({"clocks": {"n1": {"ppm": 300_000}}}, {"clocks.n1.ppm": 100_000}),
+    Reason.OFFSET: raft({"clocks": {"n1": {"offset": "1s", "ppm": 9}}}, {"clocks.n1": {"ppm": 9}}),
+    Reason.TOPOLOGY: gossip({"nodes": 5, "topology": "ring"}, {"topology": None}),
+    Reason.HEAVY_TAIL: gossip(
+        {"link": {"latency": {"pareto": {"scale": "1ms", "alpha": 2}}}},
+        {"link.latency.pareto.cap": "50ms"},
+    ),
+    Reason.SHORT_RUN: raft({"duration": "2s", **fault(crash="n1")}, AS_PRINTED),
+    Reason.SHORT_TIMEOUT: detector(
+        detectors(fixed={"timeout": "1s"}), {"parameters.detectors.fixed.timeout": "2s"}
+    ),
+    Reason.UNSYNCHRONIZED: detector(
+        {**detectors(**{"nfd-s": {}}), "clocks": {"n1": {"offset": "7s"}}}, {"clocks": None}
+    ),
+    Reason.ACCUMULATED_DRIFT: detector(
+        {**detectors(**{"nfd-s": {}}), "clocks": {"n1": {"ppm": 50}}}, {"clocks": None}
+    ),
+    Reason.LONG_TIMEOUT: detector(
+        detectors(fixed={"timeout": "9h"}), {"parameters.detectors.fixed.timeout": "9s"}
+    ),
+    Reason.BROKEN_ESTIMATOR: detector(
+        detectors(mine={"use": f"{__name__}:Raises"}), {"parameters.detectors.mine.use": "fixed"}
+    ),
+    Reason.NO_GRACE: detector(
+        {"parameters": {"initial_grace": None}}, {"parameters.initial_grace": "5s"}
+    ),
+    Reason.ORPHAN: detector(
+        {"nodes": 6, "topology": "ring", **fault(crash={"random": 3})},
+        {"faults.0.crash": {"random": 2}},
+    ),
+    Reason.HIDDEN_OUTAGE: detector(
+        {"faults": [OUTAGE, {"at": "40s", "for": "30s", "pause": "n3"}]},
+        {"faults": [OUTAGE]},
+        "timely-detection",
+    ),
+    Reason.SHORT_OUTAGE: detector(
+        {"link": {"loss": "5%"}, "faults": [{**OUTAGE, "for": "4s"}]},
+        fault(crash="n2"),
+        "strong-completeness",
+    ),
+    Reason.TOTAL_LOSS: gossip({"link": {"loss": "95%"}}, {"link.loss": "89%"}),
+    Reason.DIES_OUT: gossip({"parameters": {"k": 2}}, AS_PRINTED),
+    Reason.LOST_SOURCE: gossip(
+        {"workload": [PUBLISH], "faults": [{"at": "1100ms", "crash": "n1"}]},
+        {"workload.0.node": "n2"},
+    ),
+    Reason.LEASES: raft(
+        {"parameters": {"reads": "lease", "clock_drift_ppm": 100}, "clocks": {"n1": {"ppm": 900}}},
+        {"parameters": {"clock_drift_ppm": 100}},
+        "linearizable",
+    ),
+    Reason.NO_MAJORITY: raft(fault(crash=["n1", "n2"]), WITH_FOR),
+    Reason.WORKLOAD: raft({"workload": [TRANSFER]}, {"workload": None}),
+    Reason.ELECTIONS: raft({"link": {"latency": "40ms"}}, AS_PRINTED, under="parameters"),
+    Reason.BACKTRACKING: raft(
+        {"parameters": {"fast_backup": False}}, AS_PRINTED, "replicated-log", "parameters"
+    ),
+    Reason.SNAPSHOT: raft(
+        {"parameters": {"snapshot_every": 5}, "traffic": {"clients": 1, "machine": "counter"}},
+        AS_PRINTED,
+        "replicated-log",
+        "parameters",
+    ),
+    Reason.BATCHES: progress({"parameters": {"batch": "20ms"}}, {"parameters": {}}),
+    Reason.SESSIONS: progress({"parameters": {"session_lifetime": "1s"}}, AS_PRINTED)._replace(
+        under="parameters"
+    ),
+    Reason.IMPATIENT_CLIENTS: progress({}, {"traffic.client": {"deadline": "1m"}}, attempts=2),
+    Reason.CLIENT_TIMEOUT: progress({"link": {"latency": "20ms"}}, AS_PRINTED, timeout="50ms"),
+    Reason.CLIENT_DEADLINE: progress({}, AS_PRINTED, deadline="1s"),
+    Reason.NO_READS: Case(
+        "2pc",
+        {"workload": [WRITE], "checks": ["auto", {"recovers": {"bound": "off"}}]},
+        "atomic-transactions",
+        {"workload": [WRITE, READ]},
+    ),
+}
+
+
+def is_instance(text, reason):
+    parts = Formatter().parse(reason.value)
+    pattern = "".join(re.escape(fixed) + (".*" if name else "") for fixed, name, _, _ in parts)
+    return bool(re.search(pattern, text))
+
+
+def printed_reasons(data):
+    """Return why checks are left out of a scenario, or why a listed one gets no bound."""
+    try:
+        return [omission.why for omission in sb.load(data).completion.omitted]
+    except ScenarioError as error:
+        return [problem.hint for problem in error.problems if "cannot be derived" in problem.hint]
+
+
+def printed_setting(text, under):
+    setting = read_yaml(re.findall("`([^`]*: [^`]*)`", text)[-1].encode()).value
+    return {f"{under}.{key}" if under else key: value for key, value in setting.items()}
+
+
+@pytest.mark.parametrize("reason", Reason, ids=lambda reason: reason.name)
+def test_remedy_makes_the_check_run_with_its_bound(reason):
+    case = CASES[reason]
+    data = {"protocol": case.protocol, "nodes": 3, "checks": "auto", **case.sections}
+    text, *_ = [text for text in printed_reasons(data) if is_instance(text, reason)]
+    if case.remedy is None:
+        assert "no remedy" in text
+        return
+    remedy = printed_setting(text, case.under) if case.remedy == AS_PRINTED else case.remedy
+    overrides = {path.replace(".", "__"): value for path, value in remedy.items()}
+    result = sb.run(data, 1, trace=False, **overrides)
+    assert dict(result.checks)[case.check] == "ok"
+    assert not any(
+        spec.has_unknown_bound for spec in result.scenario.checks if spec.id == case.check
+    )
+    assert not any(is_instance(why, reason) for _, why in result.scenario.completion.omitted)
+
+
+@pytest.mark.slow
+def test_every_reason_of_a_generated_scenario_is_a_member():
+    texts = set()
+    for number in range(100):
+        scenario = sb.load(deployed_scenario(number))
+        profile = profile_of_kinds(scenario.kinds)
+        for guarantee in guarantees_of(scenario, profile, conditions_of(scenario)):
+            texts |= {guarantee.unless, guarantee.why_not_in_auto}
+        texts |= {why for _, why in scenario.completion.omitted}
+    assert len(texts) > 20
+    assert [text for text in texts if text and not any(is_instance(text, r) for r in Reason)] == []

@@ -1,0 +1,188 @@
+"""A guarantee without a known time bound passes if it is seen, and convicts only with a control."""
+
+import pytest
+
+import splitbrain as sb
+from splitbrain.protocols.consensus.raft.server import RaftServer
+from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
+from splitbrain.protocols.dissemination.rumor import RumorMongering
+from tests.verdicts.experiment_cases import SelfishRumor
+
+pytestmark = [pytest.mark.moderate, pytest.mark.filterwarnings("ignore::UserWarning")]
+
+CRASH = {"at": "5s", "crash": "n2"}
+OUTAGE = {**CRASH, "for": "10s"}
+PARTITION = {"at": "2s", "for": "6s", "partition": {"isolate": "n2"}}
+SERVICE = {"service": "100us"}  # no bound is derived with this key
+RING = {"nodes": 7, "topology": "ring"}
+
+
+class RenamedRumor(RumorMongering):
+    """Changes nothing."""
+
+
+class LateRumor(RumorMongering):
+    """Spreads nothing during its first minute."""
+
+    def rumors_to_spread(self):
+        return super().rumors_to_spread() if self.cycle > 60 else ()
+
+
+class UnluckyRumor(RumorMongering):
+    """Spreads nothing if it is the first node, and has drawn an early phase."""
+
+    def rumors_to_spread(self):
+        is_unlucky = self.me == "n1" and (self.phase_us or 0) < self.period_us // 2
+        return () if is_unlucky else super().rumors_to_spread()
+
+
+class TrustsEveryone(PushHeartbeat):
+    def suspect_peer_or_postpone(self, ctx, name, peer):
+        pass
+
+
+class NeverForgives(PushHeartbeat):
+    def update_suspicion(self, ctx, name, peer, estimator):
+        if (name, peer) not in self.suspected:
+            super().update_suspicion(ctx, name, peer, estimator)
+
+
+class SkipsHeartbeats(PushHeartbeat):
+    """Is silent for four intervals in six, so that its peers' suspicion comes and goes."""
+
+    def disseminate_heartbeat(self, ctx):
+        if self.sequence % 6 < 2:
+            super().disseminate_heartbeat(ctx)
+
+
+class SilentLeader(RaftServer):
+    """Sends no heartbeats, so that it is deposed whenever its clients are idle."""
+
+    def on_heartbeat_timeout(self, ctx, t):
+        pass
+
+
+def run(protocol, seed=1, **sections):
+    data = {"protocol": protocol, "nodes": 3, "checks": "auto", **sections}
+    return sb.run(sb.load(data), seed, trace=False)
+
+
+def unknown_bounds(result):
+    return [spec.id for spec in result.scenario.checks if spec.has_unknown_bound]
+
+
+SEEN = [
+    ("gossip", RING, "delivered-to-all"),
+    ("heartbeat", {**SERVICE, "faults": [CRASH]}, "eventually-perfect"),
+    ("heartbeat", {**SERVICE, "faults": [OUTAGE]}, "eventually-perfect"),
+    ("heartbeat", {**SERVICE, "faults": [PARTITION]}, "eventual-strong-accuracy"),
+    ("heartbeat", {**SERVICE, "link": {"loss": "5%"}, "faults": [CRASH]}, "strong-completeness"),
+    ("phi-accrual", {"link": {"loss": "5%"}, "faults": [OUTAGE]}, "strong-completeness"),
+    ("raft", {**SERVICE, "faults": [{"at": "1s", "crash": "leader"}]}, "eventual-leader"),
+]
+
+
+@pytest.mark.parametrize(("protocol", "sections", "check"), SEEN)
+def test_guarantee_that_is_seen_passes_and_replays(protocol, sections, check):
+    result = run(protocol, **sections)
+    assert result.passed and unknown_bounds(result) == [check]
+    assert f"{check} was seen to hold, but its time was not judged" in str(result)
+    assert sb.run(dict(result.scenario.raw), 1, trace=False).checks == result.checks
+    earlier = sb.load({"protocol": protocol, "checks": "auto", "release": "1.0", **sections})
+    assert check not in [spec.id for spec in earlier.checks]
+
+
+@pytest.mark.parametrize(
+    ("protocol", "sections", "check"),
+    [
+        (SelfishRumor, RING, "delivered-to-all"),
+        (SilentLeader, {**SERVICE, "traffic": {"clients": 1, "think": "1s"}}, "eventual-leader"),
+        (TrustsEveryone, {**SERVICE, "faults": [CRASH]}, "eventually-perfect"),
+        (SkipsHeartbeats, {**SERVICE, "faults": [CRASH], "duration": "40s"}, "eventually-perfect"),
+        (NeverForgives, {**SERVICE, "faults": [PARTITION]}, "eventual-strong-accuracy"),
+        (
+            TrustsEveryone,
+            {**SERVICE, "link": {"loss": "5%"}, "faults": [CRASH]},
+            "strong-completeness",
+        ),
+    ],
+)
+def test_broken_subclass_is_violated_in_a_longer_run_that_replays(protocol, sections, check):
+    result = run(protocol, **sections)
+    assert [(name, one.verdict) for name, one in result.checks] == [(check, "violated")]
+    assert any("has no known time bound here" in note for note in result.notes)
+    assert sb.run(dict(result.scenario.raw), 1, trace=False).verdict.why == result.verdict.why
+
+
+@pytest.mark.parametrize("faults", [[], [OUTAGE], [PARTITION]])
+@pytest.mark.parametrize("loss", ["0%", "5%"])
+def test_detector_that_suspects_nobody_never_passes(faults, loss):
+    assert not run(TrustsEveryone, faults=faults, link={"loss": loss}, **SERVICE).passed
+
+
+def test_rumor_that_every_live_node_publishes_shows_nothing():
+    publish = {"at": "1s", "invoke": "Publish", "with": {"rumor": "news"}}
+    workload = [{**publish, "node": node} for node in ("n1", "n2", "n3")]
+    result = run(SelfishRumor, workload=workload, **SERVICE)
+    assert result.verdict == "unknown" and "itself a source" in result.verdict.why
+
+
+def test_slow_subclass_gets_the_duration_that_shows_it():
+    result = run(LateRumor, **RING)
+    assert result.verdict == "unknown"
+    duration = result.verdict.why.partition("`duration: ")[2].removesuffix("`")
+    assert run(LateRumor, duration=duration, **RING).passed
+
+
+def test_subclass_is_not_blamed_for_a_ring_that_crashes_have_cut():
+    result = run(RenamedRumor, faults=[{"at": "1s", "crash": ["n3", "n6"]}], **RING)
+    assert result.verdict == "unknown"
+    assert "the bundled class does not meet it reliably either" in result.verdict.why
+
+
+def test_subclass_is_not_blamed_for_a_line_that_a_random_crash_cuts_in_some_seeds():
+    sections = {"topology": "line", "faults": [{"at": "1s", "crash": {"random": 1}}]}
+    verdicts = {run(RenamedRumor, seed, **sections).verdict.verdict for seed in range(12)}
+    assert verdicts == {"ok", "unknown"}
+
+
+def test_miss_that_depends_on_the_seed_neither_passes_nor_convicts():
+    runs = [
+        run(UnluckyRumor, seed, parameters={"phase": "random"}, **SERVICE) for seed in range(10)
+    ]
+    missed = [result.verdict for result in runs if not result.passed]
+    assert missed and all("some seeds meet it" in verdict.why for verdict in missed)
+
+
+def test_guarantee_that_is_not_seen_is_left_out_of_a_run_with_other_checks():
+    faults = [{"at": "1s", "crash": "leader"}]
+    result = run("raft", faults=faults, duration="1050ms", **SERVICE)
+    assert result.passed and "eventual-leader" not in dict(result.checks)
+    assert "guarantee-not-seen" in [caveat.kind for caveat in result.caveats]
+
+
+@pytest.mark.parametrize(
+    ("protocol", "sections"),
+    [
+        ("gossip", {"parameters": {"k": 2}}),
+        ("gossip", {"faults": [{"at": "1s", "partition": "halves"}]}),
+        ("heartbeat", {"link": {"loss": "5%"}, "faults": [PARTITION]}),
+        ("raft", {"link": {"loss": "5%"}}),
+        ("raft", {"faults": [{"at": "1s", "crash": {"random": 3}}]}),
+    ],
+)
+def test_guarantee_that_the_environment_rules_out_stays_left_out(protocol, sections):
+    scenario = sb.load({"protocol": protocol, "checks": "auto", **SERVICE, **sections})
+    assert not any(spec.has_unknown_bound for spec in scenario.checks)
+
+
+def test_listed_bound_replaces_the_unknown_one():
+    result = run("gossip", checks=["auto", {"delivered-to-all": {"bound": "1s"}}], **RING)
+    assert result.verdict == "violated" and not unknown_bounds(result)
+
+
+def test_own_check_keeps_its_duration_where_drift_once_ruled_out_every_bound():
+    sections = {"clocks": {"n1": {"ppm": 50}}, "faults": [CRASH], "duration": "9s"}
+    checks = ["auto", {"strong-completeness": {"bound": "3500ms"}}]
+    assert run("heartbeat", checks=checks, release="1.0", **sections).passed
+    assert run("heartbeat", checks=checks, **sections).passed
