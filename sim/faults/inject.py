@@ -62,6 +62,7 @@ class Injector:
         )
         self._ranks = len(plan)  # number of faults scheduled so far, including replaced ones
         self._background_undos: list[Undo] = []
+        self._open_ends: dict[int, tuple[int, Undo]] = {}  # ordering key and undo, by id of usage
         self.triggers = TriggerMonitor(cluster, self.resolve_targets)
         self._prepare_cluster_for_plan(plan)
         cluster.startup.when_complete(self._schedule_plan)
@@ -134,8 +135,8 @@ class Injector:
                 )
         self._ranks += len(coming)
 
-    def inject_now(self, fault: f.Fault) -> None:
-        """Add a fault whose start time is now to the plan, and start it."""
+    def inject_now(self, fault: f.Fault) -> Usage:
+        """Add a fault whose start time is now to the plan, start it, and return its usage."""
         usage = Usage(len(self.usage), fault, is_injected=True)
         usage.postpone(self.cluster.startup.offset_us)
         self.usage.append(usage)
@@ -144,6 +145,12 @@ class Injector:
         self._prepare_cluster_for_plan([fault])
         self.cluster.byzantine = byzantine | self.cluster.byzantine
         self._start_fault(usage)
+        return usage
+
+    def end_at(self, usage: Usage, until_us: int) -> None:
+        """End a crash or partition that started without an end, as if it had that ``until``."""
+        key, undo = self._open_ends.pop(id(usage))
+        self.cluster.engine.call_at_with_key(until_us, key, self._end_fault, (usage, undo))
 
     def _scheduled_fault_starts(self) -> list[Entry]:
         starts = []
@@ -232,6 +239,8 @@ class Injector:
             self.cluster.engine.call_at_with_key(until, key, self._end_fault, (usage, undo))
         elif usage.fault_with_actual_times.is_background:
             self._background_undos.append(undo)
+        else:
+            self._open_ends[id(usage)] = (key, undo)
 
     def lift_background_faults(self) -> None:
         """Lift the losses, delays and drifts that have no end, for the extension of a run.

@@ -9,7 +9,9 @@ from __future__ import annotations
 import inspect
 import sys
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
+from copy import copy
+from itertools import chain, pairwise
 from time import perf_counter
 from traceback import walk_stack
 from types import CodeType
@@ -17,7 +19,7 @@ from typing import Any, NamedTuple
 from weakref import WeakKeyDictionary
 
 import hypothesis
-from hypothesis import Phase, control
+from hypothesis import Phase, control, stateful
 from hypothesis import strategies as st
 from hypothesis.errors import InvalidArgument
 
@@ -26,6 +28,7 @@ from splitbrain._runtime.hypothesis_tracer import without_hypothesis_tracer
 from splitbrain._version import __version__
 
 Preconditions = Sequence[Callable[[Any], object]]
+Reducer = Callable[[list[Any], Callable[[list[Any]], bool]], object]
 
 _CLEANUPS: WeakKeyDictionary[object, ExitStack] = WeakKeyDictionary()
 
@@ -92,11 +95,11 @@ def initializer_codes(machine: Any) -> frozenset[CodeType]:
 
 
 class _Initializers(list[Any]):
-    """The ``@initialize`` rules yet to run. Iteration hides one of them until it alone is left."""
+    """The ``@initialize`` rules yet to run. Iteration hides some until only they are left."""
 
-    def __init__(self, rules: Sequence[Any], last: str) -> None:
+    def __init__(self, rules: Sequence[Any], is_last: Callable[[str], bool]) -> None:
         super().__init__(rules)
-        self._last = [rule for rule in rules if rule.function.__name__ == last]
+        self._last = [rule for rule in rules if is_last(rule.function.__name__)]
 
     def __iter__(self) -> Iterator[Any]:
         remaining = self[:]  # a plain list, whose iteration does not come back here
@@ -107,7 +110,15 @@ class _Initializers(list[Any]):
 def initialize_last(machine: Any, name: str) -> None:
     """Make Hypothesis run one ``@initialize`` rule after all others, if possible."""
     with _UnlessMoved():
-        machine._initialize_rules_to_run = _Initializers(machine._initialize_rules_to_run, name)
+        rules = machine._initialize_rules_to_run
+        machine._initialize_rules_to_run = _Initializers(rules, lambda other: other == name)
+
+
+def initialize_first(machine: Any, name: str) -> None:
+    """Make Hypothesis run one ``@initialize`` rule before all others, if possible."""
+    with _UnlessMoved():
+        rules = machine._initialize_rules_to_run
+        machine._initialize_rules_to_run = _Initializers(rules, lambda other: other != name)
 
 
 def keep_rule_enabled(machine: Any, name: str) -> None:
@@ -121,6 +132,75 @@ def keep_rule_enabled(machine: Any, name: str) -> None:
         step = st.tuples(st.just(kept), st.fixed_dictionaries(kept.arguments))
         choices = [step, *[machine._rules_strategy] * 3]  # early examples mostly take the first
         machine._rules_strategy = st.sampled_from(range(len(choices))).flatmap(choices.__getitem__)
+
+
+def shrink_by_steps(reduce: Reducer, max_runs: int) -> None:
+    """Let ``reduce`` remove whole steps from a machine's failure before Hypothesis shrinks it.
+
+    Hypothesis removes a few choices at a time, which takes thousands of runs. Here it only gets
+    ``max_runs`` of them, to simplify the arguments, and ``reduce`` then has another turn.
+    """
+    with _UnlessMoved():
+        runner = _running_search()
+        if runner is not None and "new_shrinker" not in vars(runner):
+            create = runner.new_shrinker
+
+            def new_shrinker(*args: Any, **kwargs: Any) -> Any:
+                shrinker = create(*args, **kwargs)
+                with _UnlessMoved():
+                    _StepShrinker(shrinker, reduce, max_runs).install()
+                return shrinker
+
+            runner.new_shrinker = new_shrinker
+
+
+class _OutOfRunsError(Exception):
+    """Hypothesis's own passes have used up their runs."""
+
+
+class _StepShrinker:
+    """Replaces the method ``shrink`` of one of Hypothesis's shrinkers."""
+
+    def __init__(self, shrinker: Any, reduce: Reducer, max_runs: int) -> None:
+        self._shrinker = shrinker
+        self._reduce = reduce
+        self._max_runs = max_runs
+        self._own_passes = shrinker.shrink
+        self._check_progress = shrinker.check_calls  # it is called after each run
+
+    def install(self) -> None:
+        self._shrinker.shrink = self._shrink
+
+    def _shrink(self) -> None:
+        self._remove_steps()
+        last_call = self._shrinker.calls + self._max_runs
+
+        def check_calls() -> None:
+            self._check_progress()
+            if self._shrinker.calls >= last_call:
+                raise _OutOfRunsError
+
+        self._shrinker.check_calls = check_calls
+        with suppress(_OutOfRunsError):
+            self._own_passes()
+        self._remove_steps()
+
+    def _remove_steps(self) -> None:
+        with _UnlessMoved():
+            shrinker = self._shrinker
+            shrinker.check_calls = lambda: None
+            nodes = shrinker.nodes
+            label = stateful.STATE_MACHINE_RUN_LABEL
+            starts = [span.start for span in shrinker.spans if span.label == label]
+            steps = [nodes[start:end] for start, end in pairwise([*starts, len(nodes)])]
+            stop = copy(nodes[starts[0]])  # the first choice of a step is whether to stop instead
+            stop.value = True
+
+            def fails_with(kept: list[Any]) -> bool:
+                choices = [*nodes[: starts[0]], *chain.from_iterable(kept), stop]
+                return bool(shrinker.consider_new_nodes(choices))
+
+            self._reduce(steps, fails_with)
 
 
 def is_final_example() -> bool:
@@ -213,16 +293,21 @@ def stop_tracing() -> None:
             _cleanups().enter_context(without_hypothesis_tracer())
 
 
+def _running_search() -> Any:
+    """Return Hypothesis's ``ConjectureRunner``, or None in an explicit or final example."""
+    frames = {frame.f_code.co_qualname: frame for frame, _ in walk_stack(sys._getframe())}
+    frame = frames.get("ConjectureRunner.run")
+    return None if frame is None else frame.f_locals["self"]
+
+
 def track_saved_examples() -> None:
     """Note if the running test replays examples of another release, and mark new ones as ours.
 
     Hypothesis saves its choices and not the scenario, so they may now give a different scenario.
     """
     with _UnlessMoved():
-        frames = {frame.f_code.co_qualname: frame for frame, _ in walk_stack(sys._getframe())}
-        if "ConjectureRunner.run" not in frames:  # an explicit example, or a final replay
+        if (search := _running_search()) is None:
             return
-        search = frames["ConjectureRunner.run"].f_locals["self"]
         database, key = search.settings.database, search.database_key
         if database is None or key is None:
             return

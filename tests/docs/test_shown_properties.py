@@ -15,11 +15,12 @@ import sys
 from functools import partial
 from importlib import import_module
 from random import Random
+from textwrap import dedent
 
 import pytest
 from click.testing import CliRunner
 from hypothesis import HealthCheck, Phase, find, settings
-from hypothesis.stateful import run_state_machine_as_test
+from hypothesis.stateful import rule, run_state_machine_as_test
 
 import splitbrain as sb
 from splitbrain import testing
@@ -28,7 +29,7 @@ from splitbrain.protocols.commit.messages import Inquire
 from splitbrain.protocols.commit.two_phase import TwoPhaseCommit
 from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
-from splitbrain.protocols.dissemination.rumor import RumorMongering
+from splitbrain.protocols.dissemination.rumor import Publish, RumorMongering
 from splitbrain.scenarios.reading.yaml import read_yaml
 from splitbrain.search.campaign.invariant_trials import MIN_RUNS, InvariantTrials
 from tests.docs.manual import run_pytest
@@ -335,15 +336,32 @@ def test_example_properties_hold_for_the_bundled_protocols(tmp_path):
     assert result.returncode == 0 and "4 passed" in result.stdout, result.stdout
 
 
-@covers("docs/testing.md", "only_published_rumors_are_known")
-def test_step_invariant_finds_a_garbled_rumor(folder, monkeypatch):
-    save_files("docs/testing.md", folder)
-    shown = import_module("test_rumors")
-    monkeypatch.setattr(shown, "RumorMongering", GarblesRumors)
-    limits = settings(NO_SHRINKING, max_examples=shown.TestRumors.settings.max_examples)
+@covers("testing.ClusterMachine", "only_published_rumors_are_known")
+@covers("docs/api.md", "only_published_rumors_are_known")
+def test_step_invariant_finds_a_garbled_rumor():
+    _, _, example = testing.ClusterMachine.__doc__.partition("::\n")
+    shown = {
+        "ClusterMachine": testing.ClusterMachine,
+        "step_invariant": testing.step_invariant,
+        "rule": rule,
+        "Publish": Publish,
+        "RumorMongering": GarblesRumors,
+    }
+    exec(dedent(example), shown)
     with pytest.raises(AssertionError) as failure:
-        run_state_machine_as_test(shown.Rumors, settings=limits)
+        run_state_machine_as_test(shown["Rumors"], settings=NO_SHRINKING)
     assert failure.traceback[-1].name == "only_published_rumors_are_known"
+
+
+@pytest.mark.slow
+def test_register_model_finds_a_lost_write(folder, monkeypatch):
+    save_files("docs/testing.md", folder)
+    machine = import_module("test_register").Register
+    buggy = {**machine.scenario, "mistake": "answers-before-commit", "checks": []}
+    monkeypatch.setattr(machine, "scenario", buggy)
+    with pytest.raises(AssertionError) as failure:
+        run_state_machine_as_test(machine, settings=settings(NO_SHRINKING, max_examples=500))
+    assert failure.traceback[-1].name == "get"
 
 
 # docs/model-checking.md. tests/docs/test_docs.py runs its search without a bug.

@@ -54,6 +54,7 @@ class Tally:
         has_foreign_examples: Whether another release drew the examples that Hypothesis has saved.
         remarks: Lines for pytest's summary that are not about this test in particular.
         caveat_rows: For each run that was checked, what it did not check; see `CaveatCounts`.
+        timers: For each class of timer that a `ClusterMachine` saw set, whether one has expired.
         call_sites: What the test does with the runs that each call of ``check`` returns.
     """
 
@@ -79,6 +80,7 @@ class Tally:
     invariant_trials: Any = None
     deadlines: dict[str, set[int]] = field(default_factory=dict[str, set[int]])
     caveat_rows: list[dict[str, Any]] = field(default_factory=list[dict[str, Any]])
+    timers: dict[str, bool] = field(default_factory=dict[str, bool])
     call_sites: dict[str, Any] = field(default_factory=dict[str, Any])
 
     def add(self, inconclusive: str = "") -> None:

@@ -22,6 +22,7 @@ from typing import TYPE_CHECKING
 _EXPORTS = {
     "testing.assertions": ("check", "check_regression", "run"),
     "testing.strategies": ("scenarios",),
+    "testing.scenario_machine": ("ScenarioMachine",),
     "sim.testing": (
         *("fault_plans", "workloads", "networks", "ClusterMachine", "FAULT_WORDS"),
         "step_invariant",
@@ -32,6 +33,7 @@ _EXPORTS = {
 __all__ = [
     "FAULT_WORDS",
     "ClusterMachine",
+    "ScenarioMachine",
     "check",
     "check_regression",
     "fault_plans",
@@ -52,13 +54,14 @@ if TYPE_CHECKING:
         workloads,
     )
     from splitbrain.testing.assertions import check, check_regression, run
+    from splitbrain.testing.scenario_machine import ScenarioMachine
     from splitbrain.testing.strategies import scenarios
 else:  # hidden from type checkers, so that they report misspelled names
 
     def __getattr__(name: str) -> object:
         for module, names in _EXPORTS.items():
             if name in names:
-                if module == "testing.strategies":
+                if module in ("testing.strategies", "testing.scenario_machine"):
                     import_module("splitbrain.sim.testing")  # says if Hypothesis is missing
                 value = globals()[name] = getattr(import_module(f"splitbrain.{module}"), name)
                 return value

@@ -2,16 +2,12 @@
 
 from __future__ import annotations
 
-import os
 import sys
 from collections.abc import Callable, Mapping
-from contextlib import suppress
 from dataclasses import replace
-from hashlib import sha256
 from pathlib import Path
 from typing import Any
 
-from splitbrain._runtime import shell
 from splitbrain._runtime.example_tally import Tally, current_tally
 from splitbrain._user_warnings import warn_user
 from splitbrain.scenarios.checks import recovers
@@ -21,11 +17,9 @@ from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.loader import from_bytes
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.core_protocols import core_protocol
-from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.releases import as_stored_by
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
-from splitbrain.scenarios.runs.run_directory import SCENARIO
 from splitbrain.scenarios.verdict.simulator import Probing
 from splitbrain.search.campaign.invariant_trials import InvariantTrials
 from splitbrain.search.campaign.tally import check_label, rule_fields
@@ -42,7 +36,7 @@ from splitbrain.testing.messages import (
     under_hypothesis,
     violation_message,
 )
-from splitbrain.testing.session import SESSIONS, is_verbose
+from splitbrain.testing.repeat_commands import note_how_to_repeat, repeat_if_test_fails
 
 __all__ = ["check", "check_regression", "run"]
 
@@ -61,7 +55,8 @@ def run(scenario: Mapping[str, Any], seed: int | None = None) -> RunResult:
     """Run a generated scenario without a trace, and without asserting anything.
 
     Use it instead of `check` to make all assertions yourself, or to test only that the protocol
-    raises no exception.
+    raises no exception. If the test then fails under Hypothesis, its report ends with the command
+    that repeats the example's latest run.
 
     Args:
         scenario: A scenario as a dict, as for `splitbrain.load`.
@@ -76,6 +71,7 @@ def run(scenario: Mapping[str, Any], seed: int | None = None) -> RunResult:
     """
     with outside_deadline():
         result = run_example(scenario, seed)
+        repeat_if_test_fails(lambda: result)
         if result.error is not None:
             raise explained_error(result)
     return result
@@ -159,6 +155,21 @@ def check(
     tally = current_tally(place)
     site = tally.call_sites.setdefault(place, CallSite())
     probing: Probing = "copy" if target == "divergence" else site.choose_probing()
+    result, is_conclusive = assert_and_count(scenario, seed, target, tally, probing)
+    if is_conclusive:
+        return LazyRun.of(result, site)
+    return _InconclusiveRun.watching(result, site, tally)
+
+
+def assert_and_count(
+    scenario: Mapping[str, Any],
+    seed: int | None,
+    target: str | None,
+    tally: Tally,
+    probing: Probing,
+) -> tuple[RunResult, bool]:
+    """Run an example, raise its failure or count it, and return whether it holds in full."""
+    __tracebackhide__ = True
     try:
         with outside_deadline():
             result = _run_and_assert(scenario, seed, target, tally, probing)
@@ -169,9 +180,8 @@ def check(
     with outside_deadline():  # counting forks if an invariant seems unable to fail
         is_conclusive = count_example(result, tally)
         tally.caveat_rows.append(caveat_row(result))  # a seed alone would not repeat the example
-    if is_conclusive:
-        return LazyRun.of(result, site)
-    return _InconclusiveRun.watching(result, site, tally)
+    repeat_if_test_fails(lambda: result)
+    return result, is_conclusive
 
 
 def count_example(result: RunResult, tally: Tally) -> bool:
@@ -380,37 +390,12 @@ def _report_to_hypothesis(result: RunResult, target: str | None) -> None:
     import hypothesis
 
     if failures(result) and is_reported():
-        hypothesis.note(_how_to_repeat(result))
+        note_how_to_repeat(result)
     if result.error is None:
         hypothesis.event(f"verdict {result.verdict.verdict}")
         if target is not None:
             value = divergence(result) if target == "divergence" else _latency_ms(result)
             hypothesis.target(float(value), label=target)
-
-
-def _how_to_repeat(result: RunResult) -> str:
-    """Save a run in pytest's artifact folder, or else quote its scenario, and give the command."""
-    from splitbrain.search.shrinking.output import import_paths
-    from splitbrain.views.artifacts import free_folder, write_run
-
-    if names := local_names(result.scenario.raw):
-        return (
-            f"the scenario cannot be saved as a file, because {', '.join(names)} cannot be "
-            "imported by name; use a def or class at the top level of a module"
-        )
-    text = yaml_text(dict(result.scenario.raw))
-    if SESSIONS and not is_verbose():
-        folder = SESSIONS[-1].artifacts / f"drawn-{sha256(text.encode()).hexdigest()[:8]}"
-        with suppress(OSError):
-            folder = free_folder(folder)
-            write_run(result, folder, view=False)
-            words = ["splitbrain", "run", str(folder / SCENARIO), "--seed", str(result.seed)]
-            again = shell.with_trust(shell.join(words))
-            if paths := import_paths(result.scenario.raw, Path()):
-                again = shell.with_variable("PYTHONPATH", os.pathsep.join(paths), again)
-            return f"to run it again: {again}"
-    again = shell.with_trust(f"splitbrain run drawn.yaml --seed {result.seed}")
-    return f"to run it again, save this as drawn.yaml: {again}\n\n{text}"
 
 
 def divergence(made: RunResult) -> int:

@@ -399,6 +399,13 @@ def _remarks(item: pytest.Item, tally: Tally, *, has_passed: bool) -> Iterator[s
         notes += tally.invariant_trials.notes()
     for note in notes:
         yield f"{item.nodeid}: {note}"
+    unreached = sorted(name for name, has_expired in tally.timers.items() if not has_expired)
+    if has_passed and unreached:
+        yield (
+            f"{item.nodeid}: no example reached the timer {' or '.join(unreached)}, so its "
+            "handler was not tested. If it needs more time, add a rule that calls "
+            "self.pass_time(ms) with a longer wait"
+        )
     if has_passed and tally.deadlines:
         from splitbrain.testing.messages import describe_deadlines
 

@@ -20,6 +20,7 @@ from typing import Any, Literal
 
 from hypothesis import Phase, note, reject, settings
 from hypothesis import strategies as st
+from hypothesis.errors import UnsatisfiedAssumption
 from hypothesis.vendor.pretty import pretty
 
 from splitbrain._runtime.example_tally import OPEN
@@ -47,10 +48,20 @@ def examples(
             OPEN[-1].forms.add(form)
         with internals.generating():
             search = current_search()
-            seed = search.admit_seed(int.from_bytes(draw(_SEEDS)))
+            seed = draw_seed(draw)
             return search.admit(with_seed(generate(draw, seed), seed))
 
     return draw_scenario()
+
+
+def draw_seed(draw: st.DrawFn) -> int:
+    """Draw the simulator's seed, or reject the example if the time for new seeds is over."""
+    return current_search().admit_seed(int.from_bytes(draw(_SEEDS)))
+
+
+def is_failure(error: BaseException | None) -> bool:
+    """Return whether the exception that ends an example fails it, rather than discards it."""
+    return isinstance(error, Exception) and not isinstance(error, UnsatisfiedAssumption)
 
 
 def current_search() -> Search:
@@ -75,9 +86,16 @@ class _Reported(dict[str, Any]):
 
 
 class Search:
-    """What has happened so far in one run of a Hypothesis test, which draws from ``generator``."""
+    """What has happened so far in one run of a Hypothesis test, which draws from ``generator``.
+
+    Attributes:
+        latest_run: Returns the run to repeat if the reported example fails.
+        first_failure: Where a `ScenarioMachine` first failed, if it has.
+    """
 
     def __init__(self, generator: object) -> None:
+        self.latest_run: Callable[[], RunResult] | None = None
+        self.first_failure: Literal["steps", "verdict"] | None = None
         self._generator = generator
         self._example: object = None
         self._is_reporting = False  # whether Hypothesis is replaying a failure for its report

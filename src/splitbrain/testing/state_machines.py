@@ -1,4 +1,4 @@
-"""Explains the failure of a `ClusterMachine`, whose own layer cannot import the reports."""
+"""Explains the failure of a state machine's step, invariant or teardown."""
 
 from __future__ import annotations
 
@@ -12,6 +12,8 @@ from types import FrameType
 from msgspec.structs import replace
 
 from splitbrain._runtime.error_attribution import RunError, describe_error, innermost, is_user_code
+from splitbrain.protocols.consensus.raft.server import RaftServer
+from splitbrain.protocols.machines import COMMANDS
 from splitbrain.protocols.step import recovered
 from splitbrain.report.explanation import explain_witness
 from splitbrain.report.explanation.locations import handler_line
@@ -19,11 +21,15 @@ from splitbrain.report.explanation.model import Explanation, Location
 from splitbrain.report.explanation.properties import fields_read
 from splitbrain.report.explanation.witness import Witness
 from splitbrain.report.trace_index import LazyEvents
+from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.runs.initial_states import process_states
 from splitbrain.sim.check.predicates import describe_failed_assertion
-from splitbrain.sim.testing.stateful import ClusterMachine, TracedExample
+from splitbrain.sim.cluster import Cluster
+from splitbrain.sim.testing.machine_base import MachineBase, TracedExample
 from splitbrain.sim.trace.validate import STEPS
-from splitbrain.testing.messages import explanation_text
+from splitbrain.testing.messages import explained_violation, explanation_text
+from splitbrain.testing.repeat_commands import RepeatNote, how_to_repeat
+from splitbrain.testing.scenario_machine import ScenarioMachine
 
 _NO_STEPS = "The steps are not known: this example could not be repeated with a trace."
 
@@ -31,25 +37,61 @@ _NO_STEPS = "The steps are not known: this example could not be repeated with a 
 def explain_machine(error: BaseException, frames: Sequence[FrameType]) -> None:
     """Add an explanation to an exception whose ``frames`` include a method of a machine."""
     machine_frames = [
-        frame for frame in frames if issubclass(type(frame.f_locals.get("self")), ClusterMachine)
+        frame for frame in frames if issubclass(type(frame.f_locals.get("self")), MachineBase)
     ]
     if not machine_frames:
         return
     user_frames = (frame for frame in machine_frames if is_user_code(frame.f_code.co_filename))
     frame = next(user_frames, machine_frames[-1])
+    machine = frame.f_locals["self"]
     try:
-        example = frame.f_locals["self"]._repeat_with_trace()
-        text = _NO_STEPS if example is None else explanation_text(_explain(example, error, frame))
+        if isinstance(machine, ScenarioMachine):
+            _explain_written_run(machine, error, frame)
+        else:
+            error.add_note(_steps_to_failure(error, frame))
+            if isinstance(error, RunError):
+                _suggest_clients(machine.cluster, error)
     except Exception as problem:  # it must not abort the session
-        text = f"The failure could not be explained: {problem!r}"
-    error.add_note(f"\n{text}")
+        error.add_note(f"\nThe failure could not be explained: {problem!r}")
+
+
+def _suggest_clients(cluster: Cluster, error: RunError) -> None:
+    """Point to `ScenarioMachine` if a client's command was invoked directly at a Raft server."""
+    for record in cluster.history:
+        is_raft = isinstance(cluster.nodes[record.node].process, RaftServer)
+        if is_raft and type(record.call) in COMMANDS and record.outcome is None:
+            error.add_note(
+                "\nA ClusterMachine has no clients. To send commands to Raft, derive from "
+                f'ScenarioMachine, and write self.call("c1", {record.call!r})'
+            )
+            return
+
+
+def _explain_written_run(machine: ScenarioMachine, error: BaseException, frame: FrameType) -> None:
+    """Explain a failed step. A check that its scenario violates knows more about the cause."""
+    if not machine._has_unexplained_steps:
+        return
+    run = machine._written_run()
+    if failures(run):
+        error.add_note(f"\nThe scenario of these steps violates {explained_violation(run)}")
+    else:
+        error.add_note(_steps_to_failure(error, frame))
+    if not any(isinstance(note, RepeatNote) for note in error.__notes__):  # the steps were pasted
+        error.add_note(how_to_repeat(run))
+
+
+def _steps_to_failure(error: BaseException, frame: FrameType) -> str:
+    example = frame.f_locals["self"]._repeat_with_trace()
+    text = _NO_STEPS if example is None else explanation_text(_explain(example, error, frame))
+    return f"\n{text}"
 
 
 def _explain(example: TracedExample, error: BaseException, frame: FrameType) -> Explanation:
     cluster, invariant = example.cluster, example.invariant
     name = frame.f_code.co_name if invariant is None else invariant.__name__
     method = getattr(frame.f_locals["self"], name, None)
-    summary = inspect.getdoc(method) if inspect.ismethod(method) else None
+    # `inspect.getdoc` would fall back on our own docstring of a method such as `teardown`.
+    summary = inspect.cleandoc(method.__doc__ or "") if inspect.ismethod(method) else None
     if isinstance(error, RunError):
         expected = "no handler raises an exception"
     else:

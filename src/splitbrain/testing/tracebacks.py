@@ -19,6 +19,7 @@ from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.testing.messages import explained_failure, explained_violation, violation_message
+from splitbrain.testing.repeat_commands import RepeatNote
 
 _HIDE = "__tracebackhide__"
 
@@ -43,14 +44,16 @@ def prepare_for_report(error: BaseException) -> None:
     for link in _chain(error):
         _hide_our_frames(_frames(link))
     is_assertion = by_user and isinstance(error, AssertionError)
-    if is_assertion and (
+    is_explained = is_assertion and (
         _explain_local_run(error, frames[-1]) or _explain_search(error, frames[-1])
-    ):
-        return
-    if "splitbrain.sim.testing.stateful" in sys.modules:  # Hypothesis is optional
+    )
+    has_machines = "splitbrain.sim.testing.stateful" in sys.modules  # Hypothesis is optional
+    if has_machines and not is_explained:
         from splitbrain.testing.state_machines import explain_machine
 
         explain_machine(error, frames)
+    if isinstance(notes := getattr(error, "__notes__", None), list):
+        notes.sort(key=lambda note: isinstance(note, RepeatNote))
 
 
 def _chain(error: BaseException) -> Iterator[BaseException]:

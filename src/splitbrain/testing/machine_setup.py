@@ -1,0 +1,82 @@
+"""Prepares the scenario of a `ScenarioMachine`, once for all of its examples."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, replace
+from typing import Any
+
+from splitbrain.scenarios.auto.pilot import SCALES_PER_RUN, run_pilot
+from splitbrain.scenarios.model import AUTO, Scenario
+from splitbrain.scenarios.process.profiles import profile_of_kinds
+from splitbrain.scenarios.reading.faults import FaultContext
+from splitbrain.sim.validation import FieldError
+from splitbrain.testing.local_code import load
+
+_EXAMPLE = '{"protocol": "raft", "nodes": 3}'
+_REFUSED_KEYS = {
+    "duration": "an example lasts for as long as its steps and its checks need",
+    "nemesis": "the machine's rules inject the faults",
+    "draw": "for settings that vary, use `scenarios`",
+}
+_ENDLESS = "8760h"
+_NO_LOAD = {"clients": 3, "operations": 0}
+
+
+@dataclass(frozen=True, slots=True)
+class MachineSetup:
+    """The scenario to which a machine's steps are added.
+
+    Attributes:
+        raw: Its data, with each assumed setting that affects the events, and ``checks`` as written.
+        live: The scenario on which the steps run. It has no checks, and no end in sight.
+        faults: The parser of its faults.
+        time_scale_us: The time that the protocol needs to notice a failure and act on it.
+        needs_workload: Whether the protocol is idle unless operations are invoked at its nodes.
+    """
+
+    raw: Mapping[str, Any]
+    live: Scenario
+    faults: FaultContext
+    time_scale_us: int
+    needs_workload: bool
+
+    @classmethod
+    def of(cls, given: object) -> MachineSetup:
+        """Validate a machine's ``scenario`` and measure its time scale. Raises FieldError."""
+        raw = {"name": "machine", "checks": AUTO, **_validated(given)}
+        bare = load({**raw, "nodes": raw.get("nodes") or 5, "checks": [], "duration": _ENDLESS})
+        profile = profile_of_kinds(bare.kinds)
+        if profile is None:
+            allowed = "a core protocol or a subclass of one"
+            hint = "for any other protocol, derive from ClusterMachine"
+            raise FieldError(bare.protocol, allowed, path=("scenario", "protocol"), hint=hint)
+        if profile.activity_key == "traffic":
+            raw["traffic"] = {**_NO_LOAD, **(raw.get("traffic") or {})}
+        completed = load(raw).raw
+        raw |= {key: completed[key] for key in ("nodes", "parameters") if key in completed}
+        live = load({**raw, "checks": [], "duration": _ENDLESS})
+        return cls(
+            raw=raw,
+            live=live,
+            faults=FaultContext.of(live, duration_us=None),
+            time_scale_us=live.time_scale_us or _measure_time_scale_us(raw),
+            needs_workload=profile.activity_key == "workload",
+        )
+
+
+def _validated(given: object) -> Mapping[str, Any]:
+    if not isinstance(given, Mapping):
+        hint = f"in your class, write scenario = {_EXAMPLE}"
+        raise FieldError(given, "a dict of scenario keys", path=("scenario",), hint=hint)
+    for key, why in _REFUSED_KEYS.items():
+        if given.get(key) is not None:
+            hint = f"remove this key; {why}"
+            raise FieldError(given[key], f"no `{key}`", path=("scenario", key), hint=hint)
+    return given
+
+
+def _measure_time_scale_us(raw: Mapping[str, Any]) -> int:
+    # `auto` supplies the operations that set the timers, and a duration that exceeds every timeout.
+    busy = load({**raw, "checks": AUTO})
+    return run_pilot(replace(busy, duration_us=SCALES_PER_RUN * busy.duration_us)).time_scale_us

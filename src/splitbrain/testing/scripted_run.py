@@ -1,0 +1,195 @@
+"""A run that is driven one action at a time, and writes the scenario that repeats it.
+
+Suppose that 300 ms have passed, and the caller crashes n1. All events up to that time have been
+executed, whereas a scenario's fault at 300 ms would precede those that are due then. So the crash
+takes the next microsecond, and enters the event queue with the priority that it will have as
+``{at: 300.001ms, crash: n1}``. The same goes for operations, and for the end of a fault.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import fields
+from enum import Enum
+from typing import Any, NamedTuple
+
+from splitbrain.protocols.values import Map, NodeId, in_order
+from splitbrain.scenarios.model import AUTO, has_auto
+from splitbrain.scenarios.runner import begin
+from splitbrain.scenarios.traffic.generators import by_name
+from splitbrain.scenarios.traffic.parse import parse_calls
+from splitbrain.scenarios.traffic.spec import ScriptedCall
+from splitbrain.scenarios.traffic.workload import (
+    CALLS,
+    SCRIPTED,
+    call_of,
+    operation_class,
+    parse_workload,
+)
+from splitbrain.sim.cluster import Cluster, OperationRecord
+from splitbrain.sim.faults.usage import Usage
+from splitbrain.sim.units import format_duration
+from splitbrain.sim.validation import FieldError, unknown_name_error
+from splitbrain.testing.examples import with_seed
+from splitbrain.testing.local_code import load
+from splitbrain.testing.machine_setup import MachineSetup
+
+Raw = dict[str, Any]
+
+# An action follows the entries that the scenario already lists in its section.
+_FAULT_RANK = CALLS - 1
+_WORKLOAD_RANK = SCRIPTED - 1
+_COMMAND_RANK = 2 * SCRIPTED - 1
+
+
+class OpenFault(NamedTuple):
+    """A fault that has no end yet, as the scenario's entry and as the injector's record."""
+
+    entry: Raw
+    usage: Usage
+
+
+class ScriptedRun:
+    """A cluster that has been set up but not started, and the actions on it so far."""
+
+    def __init__(self, setup: MachineSetup, seed: int) -> None:
+        self.setup = setup
+        self.seed = seed
+        self._run = begin(setup.live, seed, recorder=None, start=False)
+        self.cluster: Cluster = self._run.cluster
+        traffic = setup.live.traffic
+        self.clients = () if traffic is None else traffic.names
+        self._faults: list[Raw] = []
+        self._workload: list[Raw] = []
+        self._commands: list[Raw] = []
+
+    # -- actions --------------------------------------------------------------------------
+
+    def start_fault(self, fault: Mapping[str, Any]) -> OpenFault:
+        """Start a crash or a partition, which lasts until `end_fault`."""
+        entry = {"at": self._next_instant(), **fault, "optional": True}
+        (parsed,) = self.setup.faults.parse_faults([entry])
+        self._faults.append(entry)
+        self._perform(_FAULT_RANK, lambda: self._run.injector.inject_now(parsed))
+        injected = next(one for one in reversed(self._run.injector.usage) if one.fault is parsed)
+        return OpenFault(entry, injected)
+
+    def end_faults(self, *faults: OpenFault) -> None:
+        """End some open faults, all at the same instant."""
+        for fault in faults:
+            fault.entry["until"] = self._next_instant()
+            self._run.injector.end_at(fault.usage, self.cluster.now + 1)
+        self.cluster.run_until(self.cluster.now + 1)
+
+    def invoke(self, node: NodeId, operation: Any) -> OperationRecord:
+        """Start an operation at a client or a node. Raises FieldError if no scenario can say so."""
+        if node in self.clients:
+            parsed = self._write_command(node, operation)
+            rank = _COMMAND_RANK
+        elif node in self.setup.live.nodes:
+            parsed = self._write_workload_entry(node, operation)
+            rank = _WORKLOAD_RANK
+        else:
+            known = (*self.clients, *self.setup.live.nodes)
+            raise unknown_name_error(node, known, "a client or a node")
+        ids = []
+        self._perform(rank, lambda: ids.append(self.cluster.invoke(node, parsed)))
+        return self.cluster.history[ids[0]]
+
+    def wait_for(self, record: OperationRecord, limit_us: int) -> None:
+        """Simulate until an operation has an outcome, but for at most ``limit_us``."""
+        cluster = self.cluster
+        end_us = cluster.now + limit_us
+        while record.outcome is None and cluster.now < end_us:
+            cluster.run_until(int(min(cluster.engine.peek(), end_us)))
+
+    def _next_instant(self) -> str:
+        return format_duration(self.cluster.now + 1)
+
+    def _perform(self, rank: int, action: Callable[[], object]) -> None:
+        at_us = self.cluster.now + 1
+        self.cluster.engine.call_at_with_priority(at_us, rank, lambda _: action(), None)
+        self.cluster.run_until(at_us)
+
+    def _write_command(self, client: NodeId, command: Any) -> object:
+        """Add a call to the scenario's traffic, and return its command as a reader would see it."""
+        traffic = self.setup.live.traffic
+        assert traffic is not None
+        if not isinstance(command, traffic.commands):
+            names = ", ".join(cls.__name__ for cls in traffic.commands)
+            raise FieldError(command, f"a command that {client} can send: {names}")
+        entry = traffic.call_value(ScriptedCall(self.cluster.now + 1, client, command))
+        (parsed,) = parse_calls([entry], by_name(traffic.commands))
+        _require_same(command, parsed.command)
+        self._commands.append(entry)
+        return parsed.command
+
+    def _write_workload_entry(self, node: NodeId, operation: Any) -> object:
+        """Add an entry to the workload, and return its operation as a reader would see it."""
+        live = self.setup.live
+        if live.traffic is not None and isinstance(operation, live.traffic.commands):
+            allowed = f"a client, since servers take {type(operation).__name__} only from those"
+            raise FieldError(node, f"{allowed}: {', '.join(self.clients)}")
+        cls = operation_class(live.kinds, type(operation).__name__, node)
+        entry = {
+            "at": self._next_instant(),
+            "node": node,
+            "invoke": cls.__name__,
+            "with": _arguments(operation),
+        }
+        (item,) = parse_workload([entry], kinds=live.kinds, nodes=live.nodes, duration_us=None)
+        parsed = call_of(item, cls, 1)
+        _require_same(operation, parsed)
+        self._workload.append(entry)
+        return parsed
+
+    # -- the scenario ---------------------------------------------------------------------
+
+    @property
+    def is_idle(self) -> bool:
+        """Whether the protocol needs operations at its nodes, and has been given none."""
+        has_load = self._workload or self.setup.live.workload or self.setup.raw.get("simpy")
+        return self.setup.needs_workload and not has_load
+
+    def scenario(self) -> Raw:
+        """Return the scenario of the actions so far, which goes on until its checks can decide."""
+        raw = dict(self.setup.raw)
+        for key, entries in (("faults", self._faults), ("workload", self._workload)):
+            if entries:
+                raw[key] = [*(raw.get(key) or ()), *map(dict, entries)]
+        if self._commands:
+            listed = raw["traffic"].get("also") or ()
+            raw["traffic"] = {**raw["traffic"], "also": [*listed, *self._commands]}
+        if self.is_idle and has_auto(raw["checks"]):  # `auto` would assume a workload
+            listed = [] if raw["checks"] == AUTO else raw["checks"]
+            raw["checks"] = [entry for entry in listed if entry != AUTO]
+        raw = with_seed({**raw, "seeds": [self.seed]}, self.seed)
+        if load(raw).duration_us < self.cluster.now:
+            raw["duration"] = format_duration(self.cluster.now)
+        return raw
+
+
+def _require_same(given: Any, parsed: Any) -> None:
+    if _arguments(given) != _arguments(parsed):
+        hint = f"a scenario would read it as {parsed!r}"
+        raise FieldError(given, "an operation that a scenario can express", hint=hint)
+
+
+def _arguments(operation: Any) -> Raw:
+    """Return the arguments of an operation as plain data, without those that are the default."""
+    arguments = {}
+    for field in fields(operation):
+        value = _plain(getattr(operation, field.name))
+        if value != _plain(field.default):
+            arguments[field.name] = value
+    return arguments
+
+
+def _plain(value: Any) -> Any:
+    if isinstance(value, Map | Mapping):
+        return {key: _plain(item) for key, item in value.items()}
+    if isinstance(value, frozenset | set):
+        return [_plain(item) for item in in_order(value)]
+    if isinstance(value, tuple | list):
+        return [_plain(item) for item in value]
+    return value.name.lower() if isinstance(value, Enum) else value

@@ -1,0 +1,247 @@
+"""State machines for the core protocols: their verdicts, their reports, and what they admit to."""
+
+import re
+import shlex
+
+import pytest
+from click.testing import CliRunner
+from hypothesis import given, seed, settings
+from hypothesis import strategies as st
+from hypothesis.stateful import initialize, run_state_machine_as_test
+
+from splitbrain._runtime.error_attribution import RunError
+from splitbrain._runtime.example_tally import OPEN, Tally
+from splitbrain.cli import main
+from splitbrain.protocols.consensus.raft.server import RaftServer
+from splitbrain.protocols.machines.kv import KeyValueStore, Put
+from splitbrain.testing import ClusterMachine, check, run, step_invariant
+from splitbrain.testing.session import SESSIONS, Session
+from splitbrain.testing.tracebacks import prepare_for_report
+from tests.testing.model_machines import (
+    SEARCH,
+    Commit,
+    Gossip,
+    Heartbeat,
+    LosesInterestAtOnce,
+    NeverSuspects,
+    Phi,
+    Raft,
+    SettledDetectors,
+    WaitsForAll,
+    with_keys,
+)
+from tests.testing.pytest_process import run_pytest
+
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture(autouse=True)
+def artifacts(tmp_path):
+    SESSIONS.append(Session(verbose=False, artifacts=tmp_path))
+    yield
+    SESSIONS.pop()
+
+
+@pytest.fixture(autouse=True)
+def little_shrinking_of_arguments(monkeypatch):
+    monkeypatch.setattr("splitbrain.testing.scenario_machine._MAX_SHRINKING_RUNS", 5)
+
+
+def tally_of(machine, examples=10):
+    OPEN.append(Tally())
+    try:
+        run_state_machine_as_test(machine, settings=settings(SEARCH, max_examples=examples))
+        return OPEN[-1]
+    finally:
+        OPEN.pop()
+
+
+def report_of(test):
+    with pytest.raises(AssertionError) as failure:
+        test()
+    prepare_for_report(failure.value)
+    return "\n".join([str(failure.value), *getattr(failure.value, "__notes__", ())])
+
+
+def failure_of(machine):
+    return report_of(lambda: tally_of(seed(4)(machine), examples=300))
+
+
+def steps_in(report):
+    return re.search(r"^state = .*state\.teardown\(\)$", report, re.MULTILINE | re.DOTALL)[0]
+
+
+def rerun(report):
+    """Run the command with which a report ends."""
+    words = shlex.split(report.splitlines()[-1].removeprefix("to run it again: "))
+    arguments = words[words.index("splitbrain") + 1 :]
+    out = SESSIONS[-1].artifacts / "rerun"
+    return CliRunner().invoke(main, [*arguments, "--out", str(out)])
+
+
+@pytest.mark.parametrize("machine", [SettledDetectors, Phi, Gossip, Raft, Commit])
+def test_correct_code_passes_and_is_checked(machine):
+    tally = tally_of(machine, examples=10)
+    assert tally.held - {"recovers"}
+    assert not tally.problem
+    assert not tally.remarks
+
+
+@pytest.mark.parametrize(
+    ("machine", "keys", "violated"),
+    [
+        (Phi, {"protocol": NeverSuspects}, "strong completeness"),
+        (Gossip, {"protocol": LosesInterestAtOnce}, "delivered-to-all"),
+        (Commit, {"mistake": "aborts-in-doubt"}, "AC1"),
+        (Heartbeat, {"mistake": "never-trusts-again"}, "eventual strong accuracy"),
+    ],
+)
+def test_a_bug_is_reported_with_few_steps_that_fail_again(machine, keys, violated):
+    buggy = with_keys(machine, **keys)
+    report = failure_of(buggy)
+    assert violated in report
+    assert report.count("to run it again") == 1
+    steps = steps_in(report)
+    assert steps.count("\nstate.") <= 10
+    pasted = report_of(lambda: exec(steps, {machine.__name__: buggy}))
+    assert pasted.splitlines()[0] == report.splitlines()[0]
+    assert rerun(report).exit_code == 1
+
+
+def test_a_subclass_that_stalls_during_a_lasting_crash_is_shown_its_departure():
+    machine = with_keys(Raft, protocol=WaitsForAll)()
+    machine.start(seed=0)
+    machine.crash("n1")
+    assert machine.call("c1", Put("x", 1)).kind == "info"
+    report = report_of(machine.teardown)
+    assert "bundled: commit_index 0 → 1" in report
+    assert report == report_of(lambda: check(machine.written_scenario()))
+
+
+def test_a_failed_model_is_explained_by_the_check_that_its_steps_violate():
+    def lose_a_write():
+        machine = with_keys(Raft, mistake="answers-before-commit")()
+        machine.start(seed=1)
+        machine.write_nothing()
+        machine.put("c1", 1)
+        machine.isolate(machine.cluster.nodes["c1"].process.leader)
+        machine.put("c1", 2)
+        machine.pass_time(1000)
+        machine.get("c1")
+
+    report = report_of(lose_a_write)
+    assert "The scenario of these steps violates linearizable" in report
+    assert rerun(report).exit_code == 1
+
+
+def test_pasted_steps_are_checked_inside_an_except_block():
+    try:
+        raise KeyError
+    except KeyError:
+        machine = with_keys(Heartbeat, protocol=NeverSuspects)()
+        machine.start(seed=0)
+        machine.crash("n1")
+        assert "strong completeness" in report_of(machine.teardown)
+
+
+class Calm(Heartbeat):
+    @initialize()
+    def create_model(self):
+        self.pass_time(2000)
+        self.expected = set()
+
+    @step_invariant
+    def n1_suspects_nobody(self):
+        assert set(self.cluster.nodes["n1"].process.suspected) == self.expected
+
+
+def test_a_false_invariant_is_explained_and_ends_with_the_command():
+    report = failure_of(Calm)
+    assert re.search(r"> +[0-9.]+s +n1 +timer Expire", report)
+    assert rerun(report).exit_code in (0, 4)  # the protocol violates no check
+    pasted = report_of(lambda: exec(steps_in(report), {"Calm": Calm}))
+    assert re.search(r"> +[0-9.]+s +n1 +timer Expire", pasted)
+    assert pasted.splitlines()[-1].startswith("to run it again")
+
+
+def test_each_example_has_its_own_seed_unless_the_scenario_has_one():
+    seeds = set()
+
+    class Seeds(Heartbeat):
+        def teardown(self):
+            if hasattr(self, "cluster"):
+                seeds.update(self.written_scenario()["seeds"])
+            super().teardown()
+
+    tally_of(Seeds, examples=4)
+    assert len(seeds) > 1
+    seeds.clear()
+    tally_of(with_keys(Seeds, seeds=[7]), examples=3)
+    assert seeds == {7}
+
+
+@pytest.mark.parametrize(
+    ("protocol", "problem"),
+    [
+        ("gossip", "no operation was submitted"),
+        ("2pc", "no operation was submitted"),
+        ("raft", "no example was conclusive for linearizable"),
+    ],
+)
+def test_a_machine_that_submits_nothing_fails(protocol, problem):
+    tally = tally_of(with_keys(Heartbeat, protocol=protocol), examples=3)
+    assert problem in tally.problem
+    assert not tally.only_warns
+
+
+def test_a_teardown_that_skips_the_checks_fails():
+    class Forgetful(Raft):
+        def teardown(self):
+            pass
+
+    tally = tally_of(Forgetful, examples=2)
+    assert "Forgetful.teardown must call super().teardown()" in tally.problem
+    assert not tally.only_warns
+
+
+@pytest.mark.parametrize("simulate", [run, check])
+def test_an_own_assertion_under_given_ends_with_the_command_of_its_run(simulate):
+    crash = {"protocol": "heartbeat", "checks": "auto", "faults": [{"at": "1s", "crash": "n1"}]}
+
+    @SEARCH
+    @given(st.integers(5, 9))
+    def test(number):
+        simulate(crash, 1)
+        assert not simulate(crash, number).observations
+
+    report = report_of(test)
+    assert report.count("to run it again") == 1
+    assert report.endswith("--seed 5")
+    assert rerun(report).exit_code == 0
+
+
+def test_a_cluster_machine_that_sends_raft_a_command_is_pointed_to_the_clients():
+    class Servers(ClusterMachine):
+        def process(self, node, nodes):
+            return RaftServer(me=node, members=tuple(nodes), initial=KeyValueStore())
+
+    machine = Servers()
+    machine.start()
+    with pytest.raises(RunError) as failure:
+        machine.invoke("n1", Put("x", 1))
+    prepare_for_report(failure.value)
+    assert "derive from ScenarioMachine" in failure.value.__notes__[-1]
+
+
+def test_the_summary_names_a_timer_that_a_cluster_machine_never_reached(tmp_path):
+    (tmp_path / "test_timers.py").write_text(
+        "from hypothesis import settings\n"
+        "import tests.testing.model_machines as machines\n"
+        "TestHasty = machines.Detectors.TestCase\n"
+        "TestPatient = machines.PatientDetectors.TestCase\n"
+        "TestHasty.settings = TestPatient.settings = settings(machines.SEARCH, max_examples=8)\n"
+    )
+    result = run_pytest(tmp_path, "-W", "error")
+    assert result.returncode == 0, result.stdout
+    assert "TestHasty::runTest: no example reached the timer Expire," in result.stdout
+    assert result.stdout.count("no example reached") == 1
