@@ -205,8 +205,9 @@ def _describe_leaders(facts: Sequence[Fact]) -> str:
         brief = first_fitting(joined(facts), joined(won), count)
     else:
         brief = with_verb(nodes_of(facts), "steps down", "step down")
-    # An election explains why the old leader steps down. Nothing else shows a lost quorum.
-    if any(fact.data == _CHECK_QUORUM_TIMER for fact in facts):
+    # An election explains a step-down that follows it, but not an earlier one or a lost quorum.
+    begins_with_step_down = bool(won) and not facts[0].label
+    if begins_with_step_down or any(fact.data == _CHECK_QUORUM_TIMER for fact in facts):
         return first_wrapping(joined(facts), brief)
     return brief
 
