@@ -134,6 +134,10 @@ def test_only_what_is_equal_in_all_runs_takes_one_line(samples, is_constant):
             [("faults.0.at", ("5s", "6s"))],
             ("they differ between runs, for example: n3 crashes at 5s",),
         ),
+        (
+            [("faults.0.crash", ({"random": 0}, {"random": 2}))],
+            ("they differ between runs, for example: 2 random nodes crash at 20s",),
+        ),
         ([("faults", ([],))], ()),
     ],
 )

@@ -41,6 +41,7 @@ from splitbrain.search.campaign.stored_inputs import StoredInputs
 from splitbrain.sim.campaign.pools import InlinePool, Pool, ProcessPool
 from splitbrain.sim.campaign.result_store import Row
 from splitbrain.sim.faults.describe import describe
+from splitbrain.sim.faults.targets import is_baseline
 from splitbrain.sim.units import format_duration
 
 if TYPE_CHECKING:
@@ -261,7 +262,7 @@ def _fault_nouns(scenario: Scenario) -> tuple[str, ...]:
 
 
 def _describe_faults(scenario: Scenario) -> tuple[str, ...]:
-    listed = [describe(fault, seconds=True) for fault in scenario.faults]
+    listed = [describe(fault, seconds=True) for fault in scenario.faults if not is_baseline(fault)]
     return (*listed, "random faults of the nemesis") if scenario.nemesis else tuple(listed)
 
 

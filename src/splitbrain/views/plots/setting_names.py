@@ -26,6 +26,8 @@ def setting_words(path: str, fault_nouns: Sequence[str]) -> str:
     """Name a setting. ``fault_nouns`` are those of the scenario's faults, if they are known."""
     path = short_path(path)
     match path.split("."):
+        case ["faults", index, *_, "random"] if index.isdecimal():
+            return f"number of nodes in {_name_fault(int(index), fault_nouns)}"
         case ["faults", index, *keys] if index.isdecimal():
             fault = _name_fault(int(index), fault_nouns)
             what = " ".join(keys).replace("_", " ")
