@@ -185,3 +185,14 @@ def test_the_brackets_name_the_terms_that_nobody_won():
         assert named == terms_without_winner(result.cluster.recorder.events()), seed
         counts.append(len(named))
     assert min(counts) == 0 and max(counts) > 1
+
+
+def test_a_bracket_without_room_for_its_terms_still_has_a_label():
+    faults = [
+        {"at": "1s", "for": "1s", "partition": {"isolate": {"role": "follower", "random": 1}}},
+        {"at": "2500ms", "for": "1s", "partition": [["n1", "n2"], ["n3", "n4"], ["n5"]]},
+    ]
+    scenario = {"protocol": "raft", "duration": "4s", "parameters": {"pre_vote": False}}
+    result = sb.run({**scenario, "faults": faults, "checks": "auto"}, seed=1)
+    texts = all_texts(default_figure(result, "roles"))
+    assert {"no winner in terms 3–8", "no winner"} <= set(texts)

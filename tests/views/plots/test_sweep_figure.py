@@ -111,6 +111,16 @@ def test_a_logarithmic_result_keeps_a_linear_y_axis():
 
 
 @pytest.mark.slow
+def test_the_caller_can_format_the_y_axis_of_a_figure_with_a_logarithmic_x_axis():
+    scenario = {"protocol": "heartbeat", "nodes": 2, "duration": "2s", "checks": []}
+    result = sb.sweep(scenario, {"interval": ["5ms", "10ms", "500ms"]}, seeds=1)
+    (axes,) = sb.figure(result, metrics=["messages"]).axes
+    axes.ticklabel_format(axis="y", scilimits=(0, 0))
+    axes.set_ylim(0, 1000)
+    assert "log scale" in axes.get_xlabel() and axes.get_ylim() == (0, 1000)
+
+
+@pytest.mark.slow
 def test_a_value_next_to_another_keeps_only_its_tick():
     axes = drawn_against([0, 1, 50, 100], float)
     assert [label.get_text() for label in axes.get_xticklabels()] == ["0", "", "50", "100"]
@@ -123,6 +133,7 @@ def test_a_value_next_to_another_keeps_only_its_tick():
         ("faults.2.at", ["crash", "pause", "crash"], "start of crash 2"),
         ("faults.1.loss", ["crash", "link fault"], "loss of the link fault"),
         ("faults.0.for", [], "length of fault 1"),
+        ("faults.0.crash.random", ["crash"], "number of nodes in the crash"),
         ("parameters.election_timeout", [], "election timeout"),
     ],
 )

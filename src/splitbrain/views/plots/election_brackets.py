@@ -57,7 +57,8 @@ def _failed_terms(run: RunView) -> list[Bracket]:
     for own in series:
         start = max(run.begin_us, min(one.from_us for one in own))
         end = min(run.end_us, max(one.to_us for one in own))
-        brackets.append(Bracket((start, end), _describe_series(own, run.term_word)))
+        labels = [*_describe_series(own, run.term_word), "no winner"]
+        brackets.append(Bracket((start, end), labels))
     return brackets
 
 

@@ -291,7 +291,9 @@ def _draw(axes: Axes, x_axis: XAxis, lines: _Lines, keys: Sequence[str], label: 
     axes.set_xlim(-0.35, len(values) - 0.65)
     _separate_tick_labels(axes)
     heights = [cell.mean * label.scale for cell in cells if cell.mean is not None]
-    if spacing == LOG_SCALE and suits_log_axis(heights, values):
+    # A caller's `ticklabel_format` or `set_ylim(0, ...)` would fail on a logarithmic axis.
+    may_be_logarithmic = spacing == LOG_SCALE and not current_canvas().is_returned
+    if may_be_logarithmic and suits_log_axis(heights, values):
         axes.set_yscale("log")
         axes.set_ylim(min(heights) / 1.5, 1.5 * axes.dataLim.y1)
         axes.set_ylabel(LOG_SCALE)
