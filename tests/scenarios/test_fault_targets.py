@@ -23,8 +23,8 @@ def crashed(run):
 @pytest.mark.parametrize(
     ("at", "parameters", "expected"),
     [
-        ("500ms", {}, {"n2", "n3", "n4", "n5"}),
-        ("500ms", {"shards": ["n1", "n2", "n3", "n4"]}, {"n2", "n3", "n4"}),
+        ("500ms", {}, {"n2", "n3"}),
+        ("1s", {"shards": ["n1", "n2", "n3", "n4"]}, {"n2", "n3"}),
         ("1500ms", {}, {"n2", "n3"}),
         ("2500ms", {}, {"n4"}),
     ],
@@ -32,6 +32,16 @@ def crashed(run):
 def test_participant_is_in_the_latest_transaction_and_not_its_coordinator(at, parameters, expected):
     faults = [{"at": at, "for": "100ms", "crash": "participant"}]
     assert crashed(sb.run(COMMIT, parameters=parameters, faults=faults)) == expected
+
+
+@pytest.mark.parametrize("parameters", [{}, {"shards": ["n4", "n2", "n5"]}])
+@pytest.mark.parametrize("key", ["alice", "bob", "k{i}", "n4/x"])
+def test_participant_before_the_first_transaction_is_a_node_that_it_will_ask(parameters, key):
+    call = {"at": "1s", "node": "n1", "invoke": "Transact", "with": {"write": {key: 1, "n2/y": 1}}}
+    faults = [{"at": "500ms", "for": "100ms", "crash": "participant"}]
+    run = sb.run(COMMIT, parameters=parameters, workload=[call], faults=faults)
+    voters = {node for _, node, seen, _ in run.observations if type(seen).__name__ == "Voted"}
+    assert crashed(run) == voters - {"n1"}
 
 
 def test_random_participant_is_any_one_of_them():
