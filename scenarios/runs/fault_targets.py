@@ -5,11 +5,15 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from functools import partial
 
+from splitbrain.protocols.commit.rules import CommitNode
+from splitbrain.protocols.commit.transactions import Transact, split_by_shard
 from splitbrain.protocols.contract import declaration_of
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.class_loading import is_bundled_protocol
 from splitbrain.scenarios.process.node_kinds import Kinds
+from splitbrain.scenarios.traffic.spec import WorkItem
+from splitbrain.scenarios.traffic.workload import call_of, operation_class
 from splitbrain.sim.faults.target_resolver import TargetRules
 
 COORDINATOR = "coordinator"
@@ -26,9 +30,19 @@ def inferred_roles(kinds: Kinds | None) -> tuple[str, ...]:
     return tuple(role for role in (COORDINATOR, PARTICIPANT) if role not in defined)
 
 
-def _shards(scenario: Scenario) -> Sequence[NodeId]:
-    process = scenario.maker()(scenario.nodes[0])
+def _first_item(scenario: Scenario) -> WorkItem | None:
+    return min(scenario.workload, key=lambda item: item.at_us, default=None)
+
+
+def _expected_participants(scenario: Scenario) -> Sequence[NodeId]:
+    """Return the shards of the workload's first transaction, or all if those are not known."""
+    first = _first_item(scenario)
+    process = scenario.maker()(first.node if first and first.node else scenario.nodes[0])
     shards = getattr(process, "shards", ()) if is_bundled_protocol(type(process)) else ()
+    if first is not None and isinstance(process, CommitNode):
+        call = call_of(first, operation_class(scenario.kinds, first.invoke, first.node), 1)
+        if isinstance(call, Transact):
+            return [node for node, _ in split_by_shard(call, process.shards or process.members)]
     return shards or scenario.nodes
 
 
@@ -42,17 +56,17 @@ def target_rules(
     ``latest_coordinator`` finds the node that began the run's latest transaction. Until there is
     one, ``coordinator`` is the node of the workload's first operation, as in the timeline.
     ``latest_participants`` finds that transaction's participants. If it finds none, ``participant``
-    means the parameter ``shards``, or else all nodes. It never includes the coordinator.
+    likewise means those of the workload's first transaction. It never includes the coordinator.
     """
 
     def find_coordinator() -> list[NodeId]:
-        first = min(scenario.workload, key=lambda item: item.at_us, default=None)
+        first = _first_item(scenario)
         node = latest_coordinator() or (None if first is None else first.node)
         return [] if node is None else [node]
 
     def find_participants() -> list[NodeId]:
         coordinators = groups[COORDINATOR]() if COORDINATOR in groups else find_coordinator()
-        nodes = latest_participants() or _shards(scenario)
+        nodes = latest_participants() or _expected_participants(scenario)
         return [node for node in nodes if node not in coordinators]
 
     groups: dict[str, Callable[[], Sequence[NodeId]]] = {

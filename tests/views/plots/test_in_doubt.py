@@ -15,6 +15,7 @@ from splitbrain.views.plots import PlotError, view
 from splitbrain.views.plots.in_doubt import doubt_intervals, transaction_outcomes
 from splitbrain.views.plots.registry import WHOLE_RUN, default_plot_kind
 from splitbrain.views.trace_observations import TraceObservation
+from tests.views.plots.default_plots import default_figure, row_labels
 
 pytestmark = pytest.mark.moderate
 
@@ -147,3 +148,19 @@ def test_an_abort_has_its_cause(changes, cause) -> None:
     scenario = {"protocol": "2pc", "link": "10ms", "duration": "4s", "workload": workload}
     (outcome,) = transaction_outcomes(view(sb.run(scenario, **changes)))
     assert (outcome.cause, outcome.cause_node) == cause
+
+
+def test_transaction_that_meets_the_locks_of_a_blocked_one_is_distinguished_from_it() -> None:
+    workload = [
+        {"at": at, "node": node, "invoke": "Transact", "with": {"add": {"n3/b": 1, "n4/c": 1}}}
+        for at, node in (("1s", "n1"), ("2s", "n2"))
+    ]
+    crash = {"at": "1s", "after": {"sends": "Decide"}, "crash": "trigger", "escape": 0, "for": "3s"}
+    scenario = {"protocol": "2pc", "nodes": 4, "duration": "5s", "workload": workload}
+    run = sb.run(scenario, faults=[crash])
+    axes = default_figure(run).axes[0]
+    assert row_labels(axes) == ["n1 (coordinates T1)", "n2 (coordinates T2)", "n3", "n4"]
+    labels = [(text.get_text(), round(text.xy[1])) for text in axes.texts]
+    assert ("T2 aborted: n3 voted no, because T1 holds a lock", 1) in labels
+    assert [row for text, row in labels if text == "votes no on T2"] == [2, 3]
+    assert run.timeline.entries[0].text == "n1 begins T1 with n3, n4"

@@ -61,6 +61,7 @@ class Transactions:
     Attributes:
         found: The transactions by id, in the order in which they began.
         names: Each transaction's name as the subject of a sentence; see `TransactionNames`.
+        names_by_id: The same, by the id as text, which is how a `Cause` names a lock's holder.
     """
 
     def __init__(self, record: RunRecord) -> None:
@@ -72,7 +73,7 @@ class Transactions:
             for tx, name in self._named.by_id.items()
         }
         self._commit_points = dict(record.untraced.commit_points)
-        self._names_by_id = {format_tx_id(tx): name for tx, name in self.names.items()}
+        self.names_by_id = {format_tx_id(tx): name for tx, name in self.names.items()}
 
     def facts(self, until_us: int, is_detailed: bool) -> Iterator[Fact]:
         """Yield all facts about transactions.
@@ -92,8 +93,10 @@ class Transactions:
         locks = self._record.refusals(steps[event] for event in no_votes if event in steps)
         silent = self._find_silent_participants(steps)
         are_few = len(self.found) < MAX_LINES
+        # Only its beginning says who coordinates a transaction.
+        coordinators = {transaction.coordinator for transaction in self.found.values()}
         for tx, transaction in self.found.items():
-            is_notable = not transaction.outcome and are_few
+            is_notable = are_few and (not transaction.outcome or len(coordinators) > 1)
             # `watch` names no participants, and may first see a transaction when it is decided.
             if transaction.participants and (is_detailed or is_notable):
                 yield self._begin_fact(tx)
@@ -396,7 +399,7 @@ class Transactions:
         )
 
     def _describe_lock(self, cause: Cause, voters: Sequence[str]) -> str:
-        holder = self._names_by_id.get(cause.holder, cause.holder)
+        holder = self.names_by_id.get(cause.holder, cause.holder)
         where = f" at {cause.node}" if len(voters) > 1 else ""
         return f", because {holder} holds the lock on {cause.key}{where}"
 

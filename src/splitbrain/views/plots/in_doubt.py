@@ -14,6 +14,7 @@ from splitbrain.views.plots.canvas import font_scale, paper
 from splitbrain.views.plots.errors import PlotError
 from splitbrain.views.plots.fault_names import with_faults
 from splitbrain.views.plots.label_layout import LabelLayout
+from splitbrain.views.plots.run_details import MAX_MARKED_TRANSACTIONS
 from splitbrain.views.plots.single_run_results import RunView, Span
 from splitbrain.views.plots.style import (
     COLOURS,
@@ -43,8 +44,7 @@ DOUBT_COLOUR = COLOURS[1]
 _BRIEF_DOUBT_COLOUR = COLOURS[5]
 _DECISIONS = {"commit": ("o", COLOURS[2]), "abort": ("X", VIOLATION_COLOUR)}
 _CHAR_WIDTH = 0.0095  # width of a character, as a fraction of the axis
-_MAX_MARKED = 64
-"""With more transactions, markers would hide each other, so the plot draws ticks."""
+_MARK_WORDS = {"no": "votes no on", "commit": "commits", "abort": "aborts"}
 _COUNTING_PROTOCOLS = frozenset(("two-phase-commit", "2pc"))
 _MIN_GAP = 0.005  # between two waits in a stripe, as a fraction of the axis
 _DECISION_SHIFT = 0.26
@@ -72,6 +72,7 @@ class TransactionOutcome(NamedTuple):
     ``outcome_us`` is when a decision first made that outcome true; ``began_us`` if undecided.
     An abort dates from the coordinator's own, because the label is on that node's row. If its
     ``cause`` is known, that is a key of `_ABORT_WORDS`, and concerns the node ``cause_node``.
+    ``lock_holder`` is the transaction whose lock made that node vote no.
     """
 
     name: str
@@ -81,6 +82,7 @@ class TransactionOutcome(NamedTuple):
     outcome_us: int = 0
     cause: str = ""
     cause_node: str = ""
+    lock_holder: str = ""
 
 
 class _Wait(NamedTuple):
@@ -90,6 +92,11 @@ class _Wait(NamedTuple):
     node: str
     span: Span
     length_us: int | None
+
+
+class _NamedStep(NamedTuple):
+    transaction: str
+    step: TransactionStep
 
 
 def _transactions(run: RunView) -> list[NamedTransaction]:
@@ -137,6 +144,9 @@ def transaction_outcomes(run: RunView) -> list[TransactionOutcome]:
         label = truncate_label(name, 16)
         cause = _find_abort_cause(run, one, counts_votes) if status == "aborted" else ("", "")
         outcome = TransactionOutcome(label, one.coordinator, one.began_us, status, at_us, *cause)
+        if outcome.cause == "no" and (vote := one.refused.get(outcome.cause_node)):
+            holder = run.details().lock_holders.get(vote.event, "")
+            outcome = outcome._replace(lock_holder=truncate_label(holder, 16))
         outcomes.append(outcome)
     return outcomes
 
@@ -186,14 +196,13 @@ def in_doubt_figure(run: RunView) -> Figure:
     waits = _visible_waits(run, nodes)
     stripes = {node: _arrange_stripes(run, waits, node) for node in nodes}
     in_window = sum(one.outcome_us >= run.begin_us for one in transactions)
-    is_crowded = in_window > _MAX_MARKED
+    is_crowded = in_window > MAX_MARKED_TRANSACTIONS
+    bystanding = [] if is_crowded else _marks_along_waits(run, waits)
 
     def draw(axes: Axes) -> None:
         marks = _draw_decisions(axes, run, nodes, as_ticks=is_crowded)
         draw_nodes(axes, run, nodes, [*_doubt_legend(run, waits), *marks])
-        axes.set_yticklabels(
-            [f"{node} (coordinator)" if node in coordinators else node for node in nodes]
-        )
+        axes.set_yticklabels([_name_row(node, transactions) for node in nodes])
         axes.tick_params(axis="y", pad=7)  # a marker at the start of the run is not clipped
         axes.set_ylim(top=-1)  # room for the first row's labels
         labels = LabelLayout(run.span, _CHAR_WIDTH * text_magnification(axes))
@@ -203,6 +212,7 @@ def in_doubt_figure(run: RunView) -> Figure:
             _label_wait(axes, run, nodes.index(wait.node), wait, labels)
         if not is_crowded:
             _label_transactions(axes, run, nodes, transactions, labels, waits, wait)
+        _label_marks(axes, nodes, bystanding, labels)
         for row, node in enumerate(nodes):
             _draw_stripes(axes, run, row, stripes[node])
             brief = [one.span for one in waits if one.node == node and _is_brief(run, one)]
@@ -215,9 +225,22 @@ def in_doubt_figure(run: RunView) -> Figure:
     notes = [_describe_totals(transactions)] if transactions else []
     if any(len(own) > 1 for own in stripes.values()):
         notes.append("each stripe is one transaction's wait")
+    if bystanding:
+        notes.append("a mark along a wait belongs to another transaction")
     if left_out > 0:
         notes.append(f"{left_out} nodes are not shown")
     return time_figure(run, panels, " · ".join(notes))
+
+
+def _name_row(node: str, transactions: Sequence[TransactionOutcome]) -> str:
+    """Say what a node coordinates, so that a second coordinator does not seem to take over."""
+    own = [one.name for one in transactions if one.coordinator == node]
+    if not own:
+        return node
+    if len(own) == len(transactions):
+        return f"{node} (coordinator)"
+    more = ", …" if len(own) > 1 else ""
+    return f"{node} (coordinates {own[0]}{more})"
 
 
 def _describe_totals(transactions: Sequence[TransactionOutcome]) -> str:
@@ -321,6 +344,35 @@ def _draw_decisions(
     return lines
 
 
+def _marks_along_waits(run: RunView, waits: Sequence[_Wait]) -> list[_NamedStep]:
+    """Return the decisions and no votes that touch the bar of another transaction's wait."""
+    lasting = [one for one in waits if not _is_brief(run, one)]
+    marks = []
+    for name, transaction, _ in _transactions(run):
+        label = truncate_label(name, 16)
+        for step in _first_steps(transaction, run):
+            if step.act in _MARK_WORDS and any(
+                wait.node == step.node
+                and wait.transaction != label
+                and wait.span[0] < step.at_us < wait.span[1]
+                for wait in lasting
+            ):
+                marks.append(_NamedStep(label, step))
+    return marks
+
+
+def _label_marks(
+    axes: Axes, nodes: Sequence[str], marks: Sequence[_NamedStep], labels: LabelLayout
+) -> None:
+    """Name the transaction of each mark under the bar, where the next row's labels leave room."""
+    for name, step in marks:
+        text = f"{_MARK_WORDS[step.act]} {name}"
+        row = nodes.index(step.node)
+        if labels.take(step.at_us, row + 1, len(text) + 2):  # the marker takes room too
+            place = seconds(step.at_us), row + 0.22
+            annotate(axes, text, place, xytext=(8, 0), va="top", boxed=True)
+
+
 def _label_wait(axes: Axes, run: RunView, row: int, wait: _Wait, labels: LabelLayout) -> None:
     length = "until the end" if wait.length_us is None else f"for {duration(wait.length_us)}"
     text = f"{wait.transaction} in doubt {length}"
@@ -381,6 +433,9 @@ def _label_transactions(
         text = f"{one.name} {one.outcome}"
         if one.cause:
             cause = _ABORT_WORDS[one.cause].single.format(node=one.cause_node)
+            lock = f"{one.lock_holder} holds a lock"
+            if one.lock_holder and write(one, f"{text}: {cause}, because {lock}"):
+                continue
             if write(one, f"{text}: {cause}"):
                 continue
         write(one, text)

@@ -16,6 +16,7 @@ from splitbrain.report.run_timeline.facts import format_nodes
 from splitbrain.report.run_timeline.leaders import election_facts, tenures_by_group
 from splitbrain.report.run_timeline.membership import find_configurations
 from splitbrain.report.run_timeline.record import RunRecord
+from splitbrain.report.run_timeline.transactions import Transactions
 from splitbrain.report.run_timeline.values import as_data
 from splitbrain.scenarios.reading.scalar_fields import parse_clocks
 from splitbrain.sim.check.convergence import CatchUp, Difference, Disagreement
@@ -32,6 +33,8 @@ _MAX_LABELLED = 12  # observations of one kind
 _MAX_VARIANTS = 5
 _MAX_RARE_CALLS = 4
 _RARE_SHARE = 0.05
+MAX_MARKED_TRANSACTIONS = 64
+"""With more transactions, markers would hide each other, so the plot draws ticks."""
 
 
 class Mark(NamedTuple):
@@ -93,6 +96,7 @@ class RunDetails:
         lost_majorities: When no majority was up and connected, if the nodes elect a leader.
         failed_candidacies: Those that the timeline reports as elections without a winner.
         drifts: The drifts of the scenario's ``clocks`` and of its faults.
+        lock_holders: The name of the transaction whose lock caused a no vote, by the vote's step.
     """
 
     history: Sequence[ListedOperation] = ()
@@ -107,6 +111,7 @@ class RunDetails:
     lost_majorities: Sequence[tuple[int, int]] = ()
     failed_candidacies: Sequence[FailedCandidacy] = ()
     drifts: Sequence[Drift] = ()
+    lock_holders: Mapping[int, str] = field(default_factory=dict)
 
 
 @dataclass(frozen=True, slots=True)
@@ -141,7 +146,18 @@ def _read_details(record: RunRecord) -> RunDetails:
         lost_majorities=find_lost_majorities(record) if elects_with_fixed_voters else (),
         failed_candidacies=_read_failed_candidacies(record),
         drifts=_read_drifts(record),
+        lock_holders=_read_lock_holders(record),
     )
+
+
+def _read_lock_holders(record: RunRecord) -> dict[int, str]:
+    found = record.facts.transactions
+    no_votes = {event for one in found.values() for _, event in one.refused.values()}
+    if not no_votes or len(found) > MAX_MARKED_TRANSACTIONS:
+        return {}
+    names = Transactions(record).names_by_id
+    causes = record.refusals(record.events(no_votes).values())
+    return {event: names[one.holder] for event, one in causes.items() if one.holder in names}
 
 
 def _read_failed_candidacies(record: RunRecord) -> list[FailedCandidacy]:
