@@ -83,6 +83,11 @@ def test_the_interval_of_a_proportion_ends_at_0_and_1() -> None:
     assert rare is not None and rare.low < 0 < 1 < rare.high  # durations are not clamped
 
 
+def test_warning_names_a_cell_that_has_fewer_values_than_seeds() -> None:
+    warning = few_seeds_warning(points(SMALL, rows_of(1.0, 2.0, None), ["qos.d.t_d"]))
+    assert "(only 2 of the 3 runs at x=0 have a value of qos.d.t_d)" in warning
+
+
 def test_too_few_seeds_give_a_warning() -> None:
     three = points(SMALL, rows_of(1.0, 2.0, 3.0), ["qos.d.t_d"])
     assert (

@@ -9,7 +9,7 @@ from typing import Any, Protocol
 
 from splitbrain.scenarios.runs.measures import MEASURES, parse_key
 from splitbrain.search.campaign.seed_rows import flatten_metrics as flatten_metrics
-from splitbrain.search.campaign.sweep import Sweep
+from splitbrain.search.campaign.sweep import Sweep, format_settings
 from splitbrain.search.campaign.sweep_metrics import (
     FRESHNESS_METRICS,
     available_measures,
@@ -147,14 +147,21 @@ def _interval(path: str, values: Sequence[float]) -> Interval | None:
 
 def few_seeds_warning(found: Iterable[Point]) -> str:
     """Return a warning if a confidence interval uses too few seeds, or else an empty string."""
-    counts = [cell.n for point in found for cell in point.cells.values() if cell.interval]
-    fewest = min(counts, default=MIN_RELIABLE_SEEDS)
-    if fewest >= MIN_RELIABLE_SEEDS:
+    weakest: tuple[Point, str] | None = None
+    fewest = MIN_RELIABLE_SEEDS
+    for point in found:
+        for key, cell in point.cells.items():
+            if cell.interval and cell.n < fewest:
+                weakest = point, key
+                fewest = cell.n
+    if weakest is None:
         return ""
-    return (
-        f"confidence intervals from {fewest} seeds are "
-        f"rough: try --seeds 1..{2 * MIN_RELIABLE_SEEDS}"
-    )
+    point, key = weakest
+    warning = f"confidence intervals from {fewest} seeds are rough"
+    if fewest < point.runs:
+        where = f" at {format_settings(point.settings)}" if point.settings else ""
+        warning += f" (only {fewest} of the {point.runs} runs{where} have a value of {key})"
+    return f"{warning}: try --seeds 1..{2 * MIN_RELIABLE_SEEDS}"
 
 
 def to_json(sweep: Sweep, found: Sequence[Point], rows: Sequence[Row] = ()) -> dict[str, Any]:
