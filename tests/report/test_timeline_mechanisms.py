@@ -430,3 +430,12 @@ def test_exit_of_a_program_is_no_crash(tmp_path, monkeypatch, trace):
         ("fault", "n2 crashes"),
         ("exit", "n1 exits with status 0"),
     ]
+
+
+@pytest.mark.parametrize(
+    ("crashed", "expected"),
+    [(["n1"], []), (["n1", "n2"], ["no majority is up and connected for 1s"])],
+)
+def test_timeline_says_when_crashes_leave_no_majority(crashed, expected):
+    run = run_of(RAFT, faults=[{"at": "1s", "for": "1s", "crash": crashed}])
+    assert texts(run, "majority") == expected

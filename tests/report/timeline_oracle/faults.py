@@ -95,3 +95,25 @@ def end_of_lossy_link(run, line):
 @sentence(r"the slowdown ends")
 def end_of_slowdown(run, line):
     assert any("times as long" in one["text"] for one in run.of_kind("heal", line))
+
+
+@sentence(r"no majority is up and connectedLASTING(?: \(\d+ times\))?")
+def lost_majority(run, line, lasting):
+    def has_majority(at_us):
+        up = set(run.servers)
+        for event in run.events:
+            if event["t"] <= at_us and event["kind"] in ("crash", "pause"):
+                up.discard(event["node"])
+            elif event["t"] <= at_us and event["kind"] in ("recover", "resume"):
+                up |= {event["node"]} & run.servers
+        reached = (
+            [b for b in up if a == b or not (run.is_cut(a, b, at_us) or run.is_cut(b, a, at_us))]
+            for a in up
+        )
+        return any(2 * len(peers) > len(run.servers) for peers in reached)
+
+    assert not has_majority(line.from_us) and not has_majority(line.to_us)
+    if line.from_us == line.to_us and lasting.startswith(" for "):
+        repairs = [e["t"] for e in run.events if e["kind"] in ("heal", "recover", "resume")]
+        ends = [at for at in repairs if at > line.from_us and has_majority(at)]
+        assert not ends or is_span(lasting.removeprefix(" for "), [ends[0] - line.from_us])

@@ -95,7 +95,7 @@ def test_a_rumors_plot_ends_soon_after_the_last_news_fault_or_violation():
     last_news = max(at for at, _, seen, _ in run.observations if type(seen).__name__ == "Learned")
     (axes,) = default_figure(run).axes
     assert last_news < axes.get_xlim()[1] * SECOND < 1.25 * last_news
-    assert axes.get_legend() is None
+    assert [text.get_text() for text in axes.get_legend().texts] == ["news (from n1)"]
     assert sb.figure(run).axes[0].get_xlim() == (0, 60)
     assert until_last_news(replace(view(run), violated_us=40 * SECOND)).end_us > 40 * SECOND
     paused = sb.run(run.scenario, faults=[{"at": "20s", "until": "30s", "pause": "n2"}])

@@ -7,12 +7,14 @@ from pathlib import Path
 
 import pytest
 
+import splitbrain as sb
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.views.plots import (
     PlotError,
     plot_run,
     view,
 )
+from tests.views.plots.default_plots import all_texts, default_figure
 from tests.views.plots.plot_scenarios import RAFT, ran
 
 pytestmark = pytest.mark.moderate
@@ -78,3 +80,16 @@ def test_roles_plot_of_bully_has_no_terms(plot_text: PlotText, tmp_path: Path) -
     assert view(tmp_path).protocols == ("bully",)
     shown = plot_text(run, "roles")
     assert "leader" in shown and "term" not in shown
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("isolated", "is_disrupted"), [("follower", True), ("leader", False)])
+def test_step_down_is_explained_only_if_no_successor_caused_it(isolated, is_disrupted) -> None:
+    cut = {"at": "1s", "for": "1s", "partition": {"isolate": {"role": isolated, "random": 1}}}
+    options = {"pre_vote": False, "sticky_leader": False, "check_quorum": False}
+    scenario = {"protocol": "raft", "duration": "5s", "traffic": {"clients": 1, "think": "200ms"}}
+    run = sb.run(scenario, parameters=options, faults=[cut])
+    lines = [one.text.partition(" ")[2] for one in run.timeline.entries if "on seeing" in one.text]
+    labels = [text for text in all_texts(default_figure(run)) if "steps down" in text]
+    assert lines and {*labels} <= {*lines}
+    assert bool(labels) == is_disrupted

@@ -37,6 +37,12 @@ def test_the_pair_that_errs_is_preferred_to_one_that_detects_a_crash():
     assert default_figure(sb.run(SCENARIO, faults=[CRASH])).axes[0].get_ylabel().endswith("n1, s")
 
 
+def test_the_plot_says_whose_heartbeats_it_draws():
+    texts = all_texts(default_figure(sb.run(SCENARIO)))
+    assert "silence of n2" in texts
+    assert "only the heartbeats of n2 are drawn" in " ".join(texts).replace("\n", " ")
+
+
 def test_each_suspicion_begins_where_the_silence_meets_its_detectors_timeout():
     detectors = {"quick": {"use": "fixed", "timeout": "2500ms"}, "phi": {"use": "phi"}}
     silence, rows = default_figure(sb.run(SCENARIO, parameters={"detectors": detectors})).axes

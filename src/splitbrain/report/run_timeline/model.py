@@ -31,7 +31,7 @@ class Entry(Struct, frozen=True, omit_defaults=True):
         kind: ``fault``, ``repair``, ``violation``, ``leader``, ``election``, ``stall``,
             ``overwrite``, ``lag``, ``suspicion``, ``detector``, ``spread``, ``transaction``,
             ``doubt``, ``operation``, ``membership``, ``outage``, ``convergence``, ``loss``,
-            ``exit`` or ``observation``.
+            ``majority``, ``exit`` or ``observation``.
         text: What happened, in words.
         nodes: The nodes at which it happened.
         causes: For refused votes, the rule or the lock behind each of the first few.

@@ -14,6 +14,7 @@ from statistics import median_low
 from typing import TYPE_CHECKING
 
 from splitbrain.report.number_format import duration
+from splitbrain.sim.node_lists import format_nodes
 from splitbrain.views.plots.client_operations import outcome_lanes, performance_panels
 from splitbrain.views.plots.fault_names import with_faults
 from splitbrain.views.plots.in_doubt import doubt_intervals
@@ -92,6 +93,9 @@ def fitted_suspicion_figure(run: RunView, pairs: Sequence[Pair]) -> Figure:
     notes = []
     if any(shows_initial_grace(run, one) for one in silences.values()):
         notes.append("until the first heartbeat, the timeout is longer (initial grace)")
+    drawn = {target for _, target in silences}
+    if drawn and any(one.target not in drawn for one in suspicions):
+        notes.append(f"only the heartbeats of {format_nodes(drawn)} are drawn")
     if len({one.monitor for one in suspicions}) > 1:
         notes.append("each stripe of a row is one monitor")
     stacked = with_faults(run, [*panels, *_listed_operations(run)], rows_at=len(panels))

@@ -18,7 +18,7 @@ from splitbrain.views.plots.style import (
     shorten_label,
     text_magnification,
 )
-from splitbrain.views.plots.swimlanes import Lane, clip_spans, draw_bars
+from splitbrain.views.plots.swimlanes import Lane, clip_spans, draw_bars, subtract_spans
 
 if TYPE_CHECKING:
     from matplotlib.artist import Artist
@@ -44,7 +44,30 @@ def draw_node_marks(axes: Axes, run: RunView, nodes: Sequence[str]) -> list[Arti
     for row, node in enumerate(nodes):
         for from_us, _ in (*run.downs(node), *run.pauses(node)):
             labels.block(from_us, row)
-    return [*_draw_catch_ups(axes, run, nodes, labels), *_draw_marks(axes, run, nodes, labels)]
+    legend = [*_draw_catch_ups(axes, run, nodes, labels), *_draw_marks(axes, run, nodes, labels)]
+    _label_disruptions(axes, run, nodes, labels)
+    return legend
+
+
+def _label_disruptions(axes: Axes, run: RunView, nodes: Sequence[str], labels: LabelLayout) -> None:
+    """Say why a leader stepped down, if no successor's bar explains it."""
+    short_us = _SHORT_TERM * text_magnification(axes) * (run.end_us - run.begin_us)
+    for one in run.details().disruptions:
+        if one.node not in nodes:
+            continue
+        row = nodes.index(one.node)
+        tenures = [
+            (led.from_us, led.to_us) for led in run.story.leaderships if led.node == one.node
+        ]
+        ended = clip_spans([span for span in tenures if span[1] == one.at_us], run.span)
+        running = [part for span in ended for part in subtract_spans(span, run.pauses(one.node))]
+        if all(end - start < short_us for start, end in running):
+            continue  # the label of a short term stands in this place
+        for from_us, _ in tenures:
+            labels.block(from_us, row)
+        text = f"steps down on seeing {run.term_word} {one.term} from {one.src}"
+        if labels.take(one.at_us, row, len(text)):
+            _write(axes, text, one.at_us, row, "left")
 
 
 def _draw_catch_ups(

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from splitbrain._runtime.text import pluralize
 from splitbrain.report.number_format import duration
 from splitbrain.sim.check.node_stops import DOWN
+from splitbrain.sim.node_lists import format_nodes
 from splitbrain.views.plots.canvas import current_canvas, ink
 from splitbrain.views.plots.errors import PlotError
 from splitbrain.views.plots.fault_names import with_faults
@@ -73,6 +74,16 @@ class _Census:
     def informed(self, rumor: NamedRumor) -> _Count:
         """Count the live nodes that a rumor has reached."""
         return self._count({one.node: (one.at_us, self._after_end_us) for one in rumor.arrivals})
+
+    def uninformed(self, rumor: NamedRumor, at_us: int) -> list[str]:
+        """Return the live nodes that a rumor has not reached at some time."""
+        informed = {one.node for one in rumor.arrivals if one.at_us <= at_us}
+        down = {
+            node
+            for node, spans in self._downs.items()
+            if any(start <= at_us < end for start, end in spans)
+        }
+        return [node for node in self.nodes if node not in informed and node not in down]
 
     def spreading(self, rumor: NamedRumor) -> _Count:
         """Count the nodes that spread a rumor. As in the timeline, a crash ends that too."""
@@ -168,10 +179,13 @@ def _draw_named(axes: Axes, run: RunView, census: _Census, rumors: Sequence[Name
     for number, rumor in enumerate(rumors):
         span = rumor.arrivals[0].at_us, run.end_us
         label = "informed" if shows_spreading else truncate_label(rumor.name, 20)
+        label += f" (from {rumor.arrivals[0].node})"
         draw_steps(axes, number, label, *census.curve(census.informed(rumor), span, 0))
         if shows_spreading:  # a rumor dies out when this curve reaches zero
             spreading = _without_spikes(run, census.spreading(rumor))
             draw_steps(axes, 1, "still spreading", *census.curve(spreading, span, 0))
+    if len(rumors) == 1:
+        _label_plateau(axes, run, census, rumors[0])
     if census.has_crashes:
         _label_live_nodes(axes, run, census.live)
     title = None if shows_spreading else "rumor"
@@ -194,6 +208,28 @@ def _without_spikes(run: RunView, count: _Count) -> _Count:
             first_us = next_us
     times += count.times[-1:]
     return _Count(times, [count.at(at_us) for at_us in times])
+
+
+def _label_plateau(axes: Axes, run: RunView, census: _Census, rumor: NamedRumor) -> None:
+    """Name the live nodes that lack a rumor during its longest standstill, if there is room."""
+    informed = census.informed(rumor)
+    first_us = max(run.begin_us, rumor.arrivals[0].at_us)
+    changes = {at for at in (*informed.times, *census.live.times) if first_us < at < run.end_us}
+    plateaus = [
+        (start, end)
+        for start, end in pairwise([first_us, *sorted(changes), run.end_us])
+        if informed.at(start) < census.live.at(start)
+    ]
+    if not plateaus:
+        return
+    start, end = max(plateaus, key=lambda span: span[1] - span[0])
+    text = f"uninformed: {format_nodes(census.uninformed(rumor, start))}"
+    char_us = _CHAR_WIDTH * text_magnification(axes) * (run.end_us - run.begin_us)
+    if len(text) * char_us < end - start:
+        share = census.percentage(informed, start)
+        is_high = share > 80  # the line of 100 % would cross a label above the curve
+        place = {"xytext": (0, -4 if is_high else 4), "va": "top" if is_high else "bottom"}
+        annotate(axes, text, (seconds((start + end) / 2), share), ha="center", fontsize=8, **place)
 
 
 def _label_live_nodes(axes: Axes, run: RunView, live: _Count) -> None:

@@ -8,14 +8,20 @@ from contextlib import suppress
 from copy import copy
 from dataclasses import dataclass, field
 from functools import partial
-from itertools import takewhile
+from itertools import pairwise, takewhile
 from typing import Any, NamedTuple
 
 from splitbrain.protocols.contract import field_of
-from splitbrain.report.run_timeline.facts import format_nodes
+from splitbrain.report.run_timeline.facts import format_nodes, group_by
 from splitbrain.report.run_timeline.leaders import election_facts, tenures_by_group
+from splitbrain.report.run_timeline.majority import (
+    configured_voters,
+    find_lost_majorities,
+    replay_boots,
+)
 from splitbrain.report.run_timeline.membership import find_configurations
 from splitbrain.report.run_timeline.record import RunRecord
+from splitbrain.report.run_timeline.states import RoleChange
 from splitbrain.report.run_timeline.transactions import Transactions
 from splitbrain.report.run_timeline.values import as_data
 from splitbrain.scenarios.reading.scalar_fields import parse_clocks
@@ -26,7 +32,6 @@ from splitbrain.sim.cluster import OperationRecord
 from splitbrain.sim.faults.faults import ClockDrift
 from splitbrain.sim.validation import FieldError
 from splitbrain.views.plots.listed_operations import MAX_LISTED, ListedOperation, list_operations
-from splitbrain.views.plots.majority import configured_voters, find_lost_majorities, replay_boots
 from splitbrain.views.plots.observation_labels import observation_labels
 
 _MAX_LABELLED = 12  # observations of one kind
@@ -97,6 +102,7 @@ class RunDetails:
         failed_candidacies: Those that the timeline reports as elections without a winner.
         drifts: The drifts of the scenario's ``clocks`` and of its faults.
         lock_holders: The name of the transaction whose lock caused a no vote, by the vote's step.
+        disruptions: The step-downs of leaders on seeing a higher term that nobody won.
     """
 
     history: Sequence[ListedOperation] = ()
@@ -112,6 +118,7 @@ class RunDetails:
     failed_candidacies: Sequence[FailedCandidacy] = ()
     drifts: Sequence[Drift] = ()
     lock_holders: Mapping[int, str] = field(default_factory=dict)
+    disruptions: Sequence[RoleChange] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -132,7 +139,6 @@ class LazyDetails:
 def _read_details(record: RunRecord) -> RunDetails:
     is_short = len(record.history) <= MAX_LISTED
     convergence = record.convergence
-    elects_with_fixed_voters = not find_configurations(record) and bool(record.states.roles)
     return RunDetails(
         history=list_operations(record.history) if is_short else (),
         rare_operations=() if is_short else list_operations(_find_rare(record.history)),
@@ -143,11 +149,24 @@ def _read_details(record: RunRecord) -> RunDetails:
         differences=convergence.differences,
         disagreements=convergence.disagreements,
         commit_points=dict(record.untraced.commit_points),
-        lost_majorities=find_lost_majorities(record) if elects_with_fixed_voters else (),
+        lost_majorities=record.cached(find_lost_majorities),
         failed_candidacies=_read_failed_candidacies(record),
         drifts=_read_drifts(record),
         lock_holders=_read_lock_holders(record),
+        disruptions=_read_disruptions(record),
     )
+
+
+def _read_disruptions(record: RunRecord) -> list[RoleChange]:
+    roles = record.states.roles
+    won = {(record.group_of.get(one.node), one.term) for one in roles if one.role == "leader"}
+    disruptions = []
+    for node, changes in group_by(roles, lambda one: one.node).items():
+        for old, new in pairwise(changes):
+            is_deposed = old.role == "leader" and new.src and new.term > old.term > 0
+            if is_deposed and (record.group_of.get(node), new.term) not in won:
+                disruptions.append(new)
+    return disruptions
 
 
 def _read_lock_holders(record: RunRecord) -> dict[int, str]:

@@ -200,7 +200,7 @@ def silence_panel(
         shade(axes, run, letters=True, with_stops=True)
         x = [seconds(at) for start, end in periods for at in (start, end, end)]
         y = [us / unit_us for start, end in periods for us in (0, end - start, 0)]
-        axes.fill_between(x, y, label="silence", **_SILENCE_STYLE)
+        axes.fill_between(x, y, label=f"silence of {target}", **_SILENCE_STYLE)
         for number, name in enumerate(detectors):
             if own := timeouts.get(name):
                 style = _timeout_style(number)

@@ -6,8 +6,10 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from itertools import pairwise
 from typing import TYPE_CHECKING, Any
 
+from splitbrain.report.run_timeline.facts import Fact, format_lengths
 from splitbrain.report.run_timeline.faults import cuts_at
 from splitbrain.report.run_timeline.leaders import WITHOUT_TERMS
+from splitbrain.report.run_timeline.membership import find_configurations
 from splitbrain.report.run_timeline.partitions import separates
 from splitbrain.report.run_timeline.record import RunRecord
 from splitbrain.sim.check.suspicion_timeline import Span
@@ -17,11 +19,25 @@ if TYPE_CHECKING:
     from splitbrain.sim.trace.validate import Event
 
 _MAX_WORK = 2_000_000
-"""The limit on pairs of voters times changes, above which a plot does without the majority."""
+"""The limit on pairs of voters times changes, above which the periods are not reported."""
+
+
+def majority_facts(record: RunRecord) -> Iterator[Fact]:
+    """Yield each period without a majority."""
+    for from_us, to_us in record.cached(find_lost_majorities):
+        until_us = to_us if to_us < record.end_us else None
+        yield Fact(from_us, "majority", _describe, until_us=until_us, is_period=True, is_minor=True)
+
+
+def _describe(facts: Sequence[Fact]) -> str:
+    times = f" ({len(facts)} times)" if len(facts) > 1 else ""
+    return f"no majority is up and connected{format_lengths(facts)}{times}"
 
 
 def find_lost_majorities(record: RunRecord) -> list[Span]:
-    """Return when no running voter could reach a majority. The voters must not change."""
+    """Return when no running voter could reach a majority, if fixed voters elect a leader."""
+    if not record.states.roles or find_configurations(record):
+        return []
     has_one_group = len(set(record.group_of.values())) == 1
     if not has_one_group or not WITHOUT_TERMS.isdisjoint(record.protocols):
         return []
