@@ -7,9 +7,10 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Protocol
 
+from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain.scenarios.runs.measures import MEASURES, parse_key
 from splitbrain.search.campaign.seed_rows import flatten_metrics as flatten_metrics
-from splitbrain.search.campaign.sweep import Sweep, format_settings
+from splitbrain.search.campaign.sweep import Sweep
 from splitbrain.search.campaign.sweep_metrics import (
     FRESHNESS_METRICS,
     available_measures,
