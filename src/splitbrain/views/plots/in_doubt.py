@@ -239,8 +239,8 @@ def _name_row(node: str, transactions: Sequence[TransactionOutcome]) -> str:
         return node
     if len(own) == len(transactions):
         return f"{node} (coordinator)"
-    more = ", …" if len(own) > 1 else ""
-    return f"{node} (coordinates {own[0]}{more})"
+    names = ", ".join(own) if len(own) <= 2 else f"{own[0]}, …"
+    return f"{node} (coordinates {names})"
 
 
 def _describe_totals(transactions: Sequence[TransactionOutcome]) -> str:
