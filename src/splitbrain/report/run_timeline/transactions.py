@@ -93,10 +93,11 @@ class Transactions:
         locks = self._record.refusals(steps[event] for event in no_votes if event in steps)
         silent = self._find_silent_participants(steps)
         are_few = len(self.found) < MAX_LINES
-        # Only its beginning says who coordinates a transaction.
+        # With several coordinators, only its beginning says for whom a blocked transaction waits.
         coordinators = {transaction.coordinator for transaction in self.found.values()}
+        blocked = {doubt.tx for doubt in doubts} if len(coordinators) > 1 else set()
         for tx, transaction in self.found.items():
-            is_notable = are_few and (not transaction.outcome or len(coordinators) > 1)
+            is_notable = are_few and (not transaction.outcome or tx in blocked)
             # `watch` names no participants, and may first see a transaction when it is decided.
             if transaction.participants and (is_detailed or is_notable):
                 yield self._begin_fact(tx)
