@@ -28,7 +28,8 @@ DEPENDENCY_TESTS := tests/sim/test_engine_conformance.py tests/sim/topology test
   tests/cli/test_command_group.py tests/cli/test_run.py tests/cli/test_progress.py \
   tests/views/plots/test_registry.py tests/search/campaign/test_campaign.py tests/grpc_demo/disk \
   tests/grpc_demo/interceptors tests/api tests/sim/testing tests/testing/test_assertions.py \
-  tests/testing/test_pytest_plugin.py tests/testing/test_search.py tests/sim/programs/test_patch_targets.py
+  tests/testing/test_pytest_plugin.py tests/testing/test_search.py tests/testing/test_scenario_machine.py \
+  tests/sim/programs/test_patch_targets.py
 PARALLEL := -n auto --dist worksteal --ignore=tests/lint $(EXTERNAL:%=--ignore=%)
 # Each run of a program searches all loaded modules for names to patch. These slow tests make
 # thousands of runs, so they get a pytest session that has not imported all the other tests.

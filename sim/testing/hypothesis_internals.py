@@ -51,6 +51,11 @@ class _UnlessMoved:
         return is_missing
 
 
+def _attribute(owner: object, *names: str) -> Any:
+    """Return an attribute that Hypothesis has renamed, by the first of its names that exists."""
+    return next(getattr(owner, name) for name in names if hasattr(owner, name))
+
+
 class InvariantStates(NamedTuple):
     """Whether all ``@initialize`` rules have run, and which invariants apply now, by name."""
 
@@ -92,6 +97,13 @@ def initializer_codes(machine: Any) -> frozenset[CodeType]:
         rules = machine._initialize_rules_to_run
         return frozenset(inspect.unwrap(rule.function).__code__ for rule in rules)
     return frozenset()
+
+
+def has_pending_initializers(machine: Any) -> bool:
+    """Return whether Hypothesis has yet to choose some ``@initialize`` rule; false if unknown."""
+    with _UnlessMoved():
+        return bool(machine._initialize_rules_to_run)
+    return False
 
 
 class _Initializers(list[Any]):
@@ -191,14 +203,16 @@ class _StepShrinker:
             shrinker.check_calls = lambda: None
             nodes = shrinker.nodes
             label = stateful.STATE_MACHINE_RUN_LABEL
-            starts = [span.start for span in shrinker.spans if span.label == label]
+            spans = _attribute(shrinker, "spans", "examples")
+            starts = [_attribute(one, "ir_start", "start") for one in spans if one.label == label]
+            consider = _attribute(shrinker, "consider_new_nodes", "consider_new_tree")
             steps = [nodes[start:end] for start, end in pairwise([*starts, len(nodes)])]
             stop = copy(nodes[starts[0]])  # the first choice of a step is whether to stop instead
             stop.value = True
 
             def fails_with(kept: list[Any]) -> bool:
                 choices = [*nodes[: starts[0]], *chain.from_iterable(kept), stop]
-                return bool(shrinker.consider_new_nodes(choices))
+                return bool(consider(choices))
 
             self._reduce(steps, fails_with)
 
@@ -217,8 +231,7 @@ def running_example() -> tuple[Any, object] | None:
     """
     with _UnlessMoved():
         example = control.current_build_context().data
-        name = "_random" if hasattr(example, "_random") else "_ConjectureData__random"
-        return example, getattr(example, name)
+        return example, _attribute(example, "_random", "_ConjectureData__random")
     return None
 
 

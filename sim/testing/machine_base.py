@@ -87,6 +87,7 @@ class MachineBase(RuleBasedStateMachine):
     """
 
     cluster: Cluster
+    _has_checks = False  # whether checks, and not only the machine's own code, decide the test
 
     def __init__(self, *, awaits_first_call: bool = False) -> None:
         super().__init__()
@@ -136,7 +137,7 @@ class MachineBase(RuleBasedStateMachine):
         method_answers = _methods_can_fail(cls, frozenset(states.enabled))
         if "yes" in method_answers or any(states.enabled.values()):
             self.__count_evaluation()
-        elif states.initialized and not tally.ambiguous:
+        elif states.initialized and not tally.ambiguous and not self._has_checks:
             tally.ambiguous = "maybe" in method_answers or protocol_can_fail(self.cluster)
 
     def __count_evaluation(self) -> None:

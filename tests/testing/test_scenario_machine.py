@@ -2,12 +2,14 @@
 
 import re
 import shlex
+from contextlib import suppress
+from unittest import SkipTest
 
 import pytest
 from click.testing import CliRunner
-from hypothesis import given, seed, settings
+from hypothesis import assume, example, given, seed, settings
 from hypothesis import strategies as st
-from hypothesis.stateful import initialize, run_state_machine_as_test
+from hypothesis.stateful import initialize, invariant, rule, run_state_machine_as_test
 
 from splitbrain._runtime.error_attribution import RunError
 from splitbrain._runtime.example_tally import OPEN, Tally
@@ -56,8 +58,8 @@ def tally_of(machine, examples=10):
         OPEN.pop()
 
 
-def report_of(test):
-    with pytest.raises(AssertionError) as failure:
+def report_of(test, error=AssertionError):
+    with pytest.raises(error) as failure:
         test()
     prepare_for_report(failure.value)
     return "\n".join([str(failure.value), *getattr(failure.value, "__notes__", ())])
@@ -91,7 +93,9 @@ def test_correct_code_passes_and_is_checked(machine):
     ("machine", "keys", "violated"),
     [
         (Phi, {"protocol": NeverSuspects}, "strong completeness"),
-        (Gossip, {"protocol": LosesInterestAtOnce}, "delivered-to-all"),
+        pytest.param(
+            Gossip, {"protocol": LosesInterestAtOnce}, "delivered-to-all", marks=pytest.mark.lowest
+        ),
         (Commit, {"mistake": "aborts-in-doubt"}, "AC1"),
         (Heartbeat, {"mistake": "never-trusts-again"}, "eventual strong accuracy"),
     ],
@@ -169,8 +173,7 @@ def test_each_example_has_its_own_seed_unless_the_scenario_has_one():
 
     class Seeds(Heartbeat):
         def teardown(self):
-            if hasattr(self, "cluster"):
-                seeds.update(self.written_scenario()["seeds"])
+            seeds.update(self.written_scenario()["seeds"])
             super().teardown()
 
     tally_of(Seeds, examples=4)
@@ -194,16 +197,110 @@ def test_a_machine_that_submits_nothing_fails(protocol, problem):
     assert not tally.only_warns
 
 
-def test_a_teardown_that_skips_the_checks_fails():
-    class Forgetful(Raft):
-        def teardown(self):
-            pass
+def test_an_invariant_does_not_excuse_a_machine_that_submits_nothing():
+    class Idle(with_keys(Heartbeat, protocol="gossip")):
+        @invariant()
+        def n1_knows_nothing(self):
+            assert not self.cluster.nodes["n1"].process.known
 
-    tally = tally_of(Forgetful, examples=2)
-    assert "Forgetful.teardown must call super().teardown()" in tally.problem
+    tally = tally_of(Idle, examples=2)
+    assert "no operation was submitted" in tally.problem
     assert not tally.only_warns
 
 
+@pytest.mark.lowest
+def test_neither_a_helper_nor_an_unstarted_example_excuses_an_idle_check(monkeypatch):
+    def reject_the_first(draw):
+        number = draw(st.integers(0, 999))
+        assume(number > 0)
+        return number
+
+    class Reader(with_keys(Heartbeat, protocol="raft")):
+        @rule()
+        def audit(self):
+            steps_in("state = Reader()\nstate.teardown()")  # other code, which might assert
+
+    monkeypatch.setattr("splitbrain.testing.scenario_machine.draw_seed", reject_the_first)
+    tally = tally_of(Reader, examples=2)
+    assert "no example was conclusive for linearizable" in tally.problem
+    assert not tally.only_warns
+
+
+def test_the_scenario_is_checked_after_a_teardown_that_does_not_call_ours():
+    class Forgetful(with_keys(Heartbeat, protocol=NeverSuspects)):
+        def teardown(self):
+            pass
+
+    machine = Forgetful()
+    machine.start(seed=0)
+    machine.crash("n1")
+    assert "strong completeness" in report_of(machine.teardown)
+
+
+class TrustsInTheEnd(Heartbeat):
+    @initialize()
+    def create_model(self):
+        self.patience_ms = 5000
+
+    def teardown(self):
+        """n1 trusts every node in the end."""
+        self.pass_time(self.patience_ms)
+        assert not self.cluster.nodes["n1"].process.suspected
+        super().teardown()
+
+
+@pytest.mark.lowest
+def test_an_assertion_in_teardown_is_the_only_failure_of_its_test():
+    # Shrinking tries examples that end before `start` or `create_model`.
+    report = failure_of(TrustsInTheEnd)
+    assert "Property: n1 trusts every node in the end." in report
+    assert steps_in(report).count("\nstate.") == 4
+    assert report.splitlines()[-1].startswith("to run it again")
+
+
+def test_a_violation_that_teardown_catches_does_not_hide_a_failed_step():
+    class Tolerant(with_keys(Heartbeat, protocol=NeverSuspects)):
+        @initialize()
+        def crash_n1(self):
+            self.crash("n1")
+            assert self.written_scenario()["seeds"] == [0], "only the first example gets this far"
+
+        def teardown(self):
+            with suppress(AssertionError):
+                super().teardown()
+
+    assert "only the first example gets this far" in failure_of(Tolerant)
+
+
+@pytest.mark.lowest
+def test_pytest_fail_ends_with_the_command():
+    @SEARCH
+    @given(st.just(3))
+    def test(number):
+        run({"protocol": "heartbeat", "nodes": 2, "duration": "1s"}, number)
+        pytest.fail("wrong")
+
+    report = report_of(test, pytest.fail.Exception)
+    assert report.endswith("--seed 3")
+    assert "this example made" not in report
+
+
+@pytest.mark.parametrize("ending", [None, SkipTest, KeyboardInterrupt])
+def test_an_example_that_does_not_fail_stores_no_run(ending, tmp_path):
+    @SEARCH
+    @example(1)  # an explicit example would be reported
+    @given(st.just(2))
+    def test(number):
+        run({"protocol": "heartbeat", "nodes": 2, "duration": "1s"}, number)
+        if ending is not None:
+            raise ending
+
+    with suppress(SkipTest, KeyboardInterrupt):
+        test()
+    assert not list(tmp_path.iterdir())
+
+
+@pytest.mark.lowest
 @pytest.mark.parametrize("simulate", [run, check])
 def test_an_own_assertion_under_given_ends_with_the_command_of_its_run(simulate):
     crash = {"protocol": "heartbeat", "checks": "auto", "faults": [{"at": "1s", "crash": "n1"}]}
@@ -216,6 +313,7 @@ def test_an_own_assertion_under_given_ends_with_the_command_of_its_run(simulate)
 
     report = report_of(test)
     assert report.count("to run it again") == 1
+    assert "this example made 2 runs, and the command repeats the last" in report
     assert report.endswith("--seed 5")
     assert rerun(report).exit_code == 0
 
@@ -239,7 +337,8 @@ def test_the_summary_names_a_timer_that_a_cluster_machine_never_reached(tmp_path
         "import tests.testing.model_machines as machines\n"
         "TestHasty = machines.Detectors.TestCase\n"
         "TestPatient = machines.PatientDetectors.TestCase\n"
-        "TestHasty.settings = TestPatient.settings = settings(machines.SEARCH, max_examples=8)\n"
+        "short = settings(machines.SEARCH, max_examples=8, stateful_step_count=10)\n"
+        "TestHasty.settings = TestPatient.settings = short\n"
     )
     result = run_pytest(tmp_path, "-W", "error")
     assert result.returncode == 0, result.stdout

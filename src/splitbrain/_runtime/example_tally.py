@@ -55,6 +55,7 @@ class Tally:
         remarks: Lines for pytest's summary that are not about this test in particular.
         caveat_rows: For each run that was checked, what it did not check; see `CaveatCounts`.
         timers: For each class of timer that a `ClusterMachine` saw set, whether one has expired.
+        has_load: Whether a `ScenarioMachine` gave its protocol something to do in some example.
         call_sites: What the test does with the runs that each call of ``check`` returns.
     """
 
@@ -81,6 +82,7 @@ class Tally:
     deadlines: dict[str, set[int]] = field(default_factory=dict[str, set[int]])
     caveat_rows: list[dict[str, Any]] = field(default_factory=list[dict[str, Any]])
     timers: dict[str, bool] = field(default_factory=dict[str, bool])
+    has_load: bool = False
     call_sites: dict[str, Any] = field(default_factory=dict[str, Any])
 
     def add(self, inconclusive: str = "") -> None:

@@ -156,6 +156,7 @@ def check(
     site = tally.call_sites.setdefault(place, CallSite())
     probing: Probing = "copy" if target == "divergence" else site.choose_probing()
     result, is_conclusive = assert_and_count(scenario, seed, target, tally, probing)
+    repeat_if_test_fails(lambda: result)
     if is_conclusive:
         return LazyRun.of(result, site)
     return _InconclusiveRun.watching(result, site, tally)
@@ -180,7 +181,6 @@ def assert_and_count(
     with outside_deadline():  # counting forks if an invariant seems unable to fail
         is_conclusive = count_example(result, tally)
         tally.caveat_rows.append(caveat_row(result))  # a seed alone would not repeat the example
-    repeat_if_test_fails(lambda: result)
     return result, is_conclusive
 
 

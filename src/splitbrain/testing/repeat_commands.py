@@ -44,14 +44,18 @@ def repeat_if_test_fails(get_run: Callable[[], RunResult]) -> None:
 
     search = current_search()
     search.latest_run = get_run
+    search.run_count += 1
 
     def report_command(error: BaseException | None) -> None:
         if search.latest_run is not get_run:
             return
         search.latest_run = None
+        if not is_failure(error):
+            return
+        if search.run_count > 1:
+            report(f"this example made {search.run_count} runs, and the command repeats the last")
         try:
-            if is_failure(error):
-                report(how_to_repeat(get_run()))
+            report(how_to_repeat(get_run()))
         except Exception as problem:  # it must not replace the test's failure
             report(f"the run could not be saved: {problem}")
 

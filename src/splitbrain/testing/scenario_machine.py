@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from contextlib import closing, suppress
-from functools import cache
-from typing import Any, ClassVar
+from functools import cache, partial
+from typing import Any, ClassVar, Literal
 
 from hypothesis import reject
 from hypothesis import strategies as st
@@ -36,7 +36,7 @@ _CALL_SCALES = 8  # how long `call` waits, in time scales: enough for a few elec
 _SHORT_WAITS_MS = (1, 2, 5, 10)  # these end in the middle of an exchange of messages
 _WAIT_SCALES = (0.25, 0.5, 1, 2, 4)
 _MAX_SHRINKING_RUNS = 150
-_CHECKS = "the scenario's checks"
+_PROTOCOL = "the protocol"
 
 
 @st.composite
@@ -103,12 +103,16 @@ class ScenarioMachine(MachineBase):
         self._has_unexplained_steps = False  # true from the start until `check` takes over
         self.__started: ScriptedRun | None = None
         self.__outer_error = sys.exception()  # the caller may be in an `except` block
+        self.__is_run_by_hypothesis = False  # rather than by hand, as pasted steps are
+        self.__may_check = False  # whether the example is ending normally, and has no verdict yet
+        self.__violation: Exception | None = None
         internals.initialize_first(self, "start")
         internals.keep_rule_enabled(self, "pass_time")
         internals.shrink_by_steps(ddmin, _MAX_SHRINKING_RUNS)
-        tally = self._example_tally
-        tally.forms.add("0.6")  # no leniency for tests of earlier releases applies
-        tally.undecided[_CHECKS] = f"{type(self).__name__}.teardown must call super().teardown()"
+        self._example_tally.forms.add("0.6")  # no leniency for tests of earlier releases applies
+        self._has_checks = bool(self.__setup.raw["checks"])
+        # Hypothesis has no hook around `teardown`, which a subclass may override.
+        self.teardown = partial(self.__end_example, self.teardown)  # type: ignore[method-assign]
 
     @property
     def __run(self) -> ScriptedRun:
@@ -118,6 +122,7 @@ class ScenarioMachine(MachineBase):
 
     def check_invariants(self, *args: Any, **kwargs: Any) -> None:
         """Internal: evaluate the invariants, once there is a cluster."""
+        self.__is_run_by_hypothesis = True
         if self.__started is not None:
             super().check_invariants(*args, **kwargs)
 
@@ -213,38 +218,65 @@ class ScenarioMachine(MachineBase):
         return self.__run.scenario()
 
     def teardown(self) -> None:
-        """Heal the partitions, and check the scenario. An override must call this last."""
+        """Heal the partitions, and check the scenario.
+
+        An override can make assertions about the final state. Unless it calls this method itself,
+        the scenario is checked after it.
+        """
         __tracebackhide__ = True
-        self._example_tally.undecided.pop(_CHECKS, None)
-        if self.__started is None:
-            return
-        error = sys.exception()
+        if self.__may_check:
+            self.__may_check = False
+            self.heal()
+            self._raise_invariant_failure()
+            self.__check_scenario()
+
+    def __end_example(self, own_teardown: Callable[[], None]) -> None:
+        __tracebackhide__ = True
         try:
-            if error is self.__outer_error:
-                self.heal()
-                self._raise_invariant_failure()
-                self.__check_scenario()
-            elif is_failure(error):
-                _reject_unless_first_failure()
+            if self.__is_run_by_hypothesis and internals.has_pending_initializers(self):
+                # Hypothesis also cuts examples short. An override then fails for want of a cluster
+                # or a model, which is no bug, but it may have resources to release first.
+                with suppress(Exception):
+                    own_teardown()
+            else:
+                self.__tear_down_and_check(own_teardown)
         finally:
-            super().teardown()
+            if self.__started is None:
+                self._example_tally.unobserved -= 1  # it had nothing to observe
+            else:
+                super().teardown()
+
+    def __tear_down_and_check(self, own_teardown: Callable[[], None]) -> None:
+        __tracebackhide__ = True
+        self.__may_check = self.__started is not None and sys.exception() is self.__outer_error
+        try:
+            own_teardown()
+            ScenarioMachine.teardown(self)
+        finally:
+            error = sys.exception()
+            if error is not self.__outer_error and is_failure(error):
+                _reject_unless_like_first("verdict" if error is self.__violation else "steps")
 
     def __check_scenario(self) -> None:
         __tracebackhide__ = True
-        search = current_search()
-        if search.first_failure == "steps" and not is_reported():
+        if current_search().first_failure == "steps" and not is_reported():
             return  # Hypothesis is shrinking that failure, and this one would be a second report
         tally = self._example_tally
         tally.examples -= 1  # it is about to be counted again, with its verdict
         self._has_unexplained_steps = False
         try:
             assert_and_count(self.written_scenario(), None, None, tally, "snapshot")
-        except Exception:
-            search.first_failure = search.first_failure or "verdict"
+        except Exception as error:
+            self.__violation = error
             raise
         self._has_unexplained_steps = True  # an override may still assert something
-        if self.__run.is_idle:
-            tally.reason = "no operation was submitted; add a rule that uses call() or invoke()"
+        # An invariant makes an example conclusive, but proves nothing about an idle protocol.
+        tally.has_load |= not self.__run.is_idle
+        if tally.has_load:
+            tally.undecided.pop(_PROTOCOL, None)
+        else:
+            advice = "add a rule that uses call() or invoke()"
+            tally.undecided[_PROTOCOL] = f"no operation was submitted; {advice}"
 
     def _written_run(self) -> RunResult:
         return run_example(self.written_scenario(), None)
@@ -260,11 +292,11 @@ class ScenarioMachine(MachineBase):
         return self._traced_example(copy, steps)
 
 
-def _reject_unless_first_failure() -> None:
-    """Keep a failed step from becoming a second report, while a failed verdict is being shrunk."""
+def _reject_unless_like_first(failure: Literal["steps", "verdict"]) -> None:
+    """Keep one bug from being reported twice, as a failed step and as a failed verdict."""
     search = current_search()
-    search.first_failure = search.first_failure or "steps"
-    if search.first_failure != "steps" and not is_reported():
+    search.first_failure = search.first_failure or failure
+    if search.first_failure != failure and not is_reported():
         reject()
 
 

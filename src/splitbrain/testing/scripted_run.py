@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from dataclasses import fields
 from enum import Enum
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, TypeVar
 
 from splitbrain.protocols.values import Map, NodeId, in_order
 from splitbrain.scenarios.model import AUTO, has_auto
@@ -35,6 +35,7 @@ from splitbrain.testing.local_code import load
 from splitbrain.testing.machine_setup import MachineSetup
 
 Raw = dict[str, Any]
+T = TypeVar("T")
 
 # An action follows the entries that the scenario already lists in its section.
 _FAULT_RANK = CALLS - 1
@@ -66,13 +67,12 @@ class ScriptedRun:
     # -- actions --------------------------------------------------------------------------
 
     def start_fault(self, fault: Mapping[str, Any]) -> OpenFault:
-        """Start a crash or a partition, which lasts until `end_fault`."""
+        """Start a crash or a partition, which lasts until `end_faults`."""
         entry = {"at": self._next_instant(), **fault, "optional": True}
         (parsed,) = self.setup.faults.parse_faults([entry])
         self._faults.append(entry)
-        self._perform(_FAULT_RANK, lambda: self._run.injector.inject_now(parsed))
-        injected = next(one for one in reversed(self._run.injector.usage) if one.fault is parsed)
-        return OpenFault(entry, injected)
+        usage = self._perform(_FAULT_RANK, lambda: self._run.injector.inject_now(parsed))
+        return OpenFault(entry, usage)
 
     def end_faults(self, *faults: OpenFault) -> None:
         """End some open faults, all at the same instant."""
@@ -92,9 +92,8 @@ class ScriptedRun:
         else:
             known = (*self.clients, *self.setup.live.nodes)
             raise unknown_name_error(node, known, "a client or a node")
-        ids = []
-        self._perform(rank, lambda: ids.append(self.cluster.invoke(node, parsed)))
-        return self.cluster.history[ids[0]]
+        operation_id = self._perform(rank, lambda: self.cluster.invoke(node, parsed))
+        return self.cluster.history[operation_id]
 
     def wait_for(self, record: OperationRecord, limit_us: int) -> None:
         """Simulate until an operation has an outcome, but for at most ``limit_us``."""
@@ -106,10 +105,14 @@ class ScriptedRun:
     def _next_instant(self) -> str:
         return format_duration(self.cluster.now + 1)
 
-    def _perform(self, rank: int, action: Callable[[], object]) -> None:
+    def _perform(self, rank: int, action: Callable[[], T]) -> T:
+        """Run an action as an event of the next microsecond, and return its result."""
         at_us = self.cluster.now + 1
-        self.cluster.engine.call_at_with_priority(at_us, rank, lambda _: action(), None)
+        results: list[T] = []
+        engine = self.cluster.engine
+        engine.call_at_with_priority(at_us, rank, lambda _: results.append(action()), None)
         self.cluster.run_until(at_us)
+        return results[0]
 
     def _write_command(self, client: NodeId, command: Any) -> object:
         """Add a call to the scenario's traffic, and return its command as a reader would see it."""

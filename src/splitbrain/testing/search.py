@@ -14,9 +14,11 @@ same reason, the replay gives the test the scenario that failed, which is sure t
 from __future__ import annotations
 
 import json
+import sys
 import threading
 from collections.abc import Callable, Mapping
 from typing import Any, Literal
+from unittest import SkipTest
 
 from hypothesis import Phase, note, reject, settings
 from hypothesis import strategies as st
@@ -61,7 +63,10 @@ def draw_seed(draw: st.DrawFn) -> int:
 
 def is_failure(error: BaseException | None) -> bool:
     """Return whether the exception that ends an example fails it, rather than discards it."""
-    return isinstance(error, Exception) and not isinstance(error, UnsatisfiedAssumption)
+    pytest = sys.modules.get("pytest")
+    if pytest is not None and isinstance(error, pytest.fail.Exception):  # it is no `Exception`
+        return True
+    return isinstance(error, Exception) and not isinstance(error, UnsatisfiedAssumption | SkipTest)
 
 
 def current_search() -> Search:
@@ -90,11 +95,13 @@ class Search:
 
     Attributes:
         latest_run: Returns the run to repeat if the reported example fails.
+        run_count: How many runs the reported example has made.
         first_failure: Where a `ScenarioMachine` first failed, if it has.
     """
 
     def __init__(self, generator: object) -> None:
         self.latest_run: Callable[[], RunResult] | None = None
+        self.run_count = 0
         self.first_failure: Literal["steps", "verdict"] | None = None
         self._generator = generator
         self._example: object = None
@@ -117,6 +124,7 @@ class Search:
             if internals.has_failed(self._example) and not self._ended_by_check:
                 self._has_own_failure = True
             self._example = example
+            self.run_count = 0
             self._ended_by_check = False
             self._is_reporting = internals.is_final_example()
 

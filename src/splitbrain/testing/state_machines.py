@@ -89,9 +89,9 @@ def _steps_to_failure(error: BaseException, frame: FrameType) -> str:
 def _explain(example: TracedExample, error: BaseException, frame: FrameType) -> Explanation:
     cluster, invariant = example.cluster, example.invariant
     name = frame.f_code.co_name if invariant is None else invariant.__name__
-    method = getattr(frame.f_locals["self"], name, None)
+    method = getattr(type(frame.f_locals["self"]), name, None)
     # `inspect.getdoc` would fall back on our own docstring of a method such as `teardown`.
-    summary = inspect.cleandoc(method.__doc__ or "") if inspect.ismethod(method) else None
+    summary = inspect.cleandoc(method.__doc__ or "") if inspect.isfunction(method) else None
     if isinstance(error, RunError):
         expected = "no handler raises an exception"
     else:
@@ -101,7 +101,7 @@ def _explain(example: TracedExample, error: BaseException, frame: FrameType) -> 
     last_steps = () if invariant is None or example.event is None else (example.event,)
     processes = {node: recovered(state.process, {}) for node, state in cluster.nodes.items()}
     fields: tuple[str, ...] = ()
-    if inspect.ismethod(method) and not isinstance(error, RunError):
+    if inspect.isfunction(method) and not isinstance(error, RunError):
         fields = fields_read(inspect.unwrap(method), processes.values())
     # The last step belongs to one node, but the invariant reads these fields on all of them.
     holders = [
