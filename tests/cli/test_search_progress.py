@@ -7,6 +7,7 @@ import re
 
 import pytest
 
+import splitbrain as sb
 from splitbrain._runtime.slow_run_notice import slow_run_notice
 from splitbrain.cli import common
 from splitbrain.sim.check.linearizable import Budget
@@ -20,6 +21,8 @@ traffic: {clients: 8, think: 40ms, machine: bank}
 checks: auto
 duration: 1s
 """
+WRITES = "{protocol: raft, traffic: {clients: 2, think: 40ms}, duration: 1s, checks: [sequential]}"
+COMMITS = "{protocol: 2pc, duration: 3s, checks: auto}"
 
 
 @pytest.fixture(autouse=True)
@@ -49,6 +52,10 @@ def hard_history(folder):
 
 def advised_option(stderr):
     return re.search("to give up sooner, pass `(.*)`", stderr)[1].split()
+
+
+def printed_steps(stderr):
+    return [int(steps.replace(",", "")) for steps in re.findall(r"(\S+) of at most", stderr)]
 
 
 def test_run_advises_a_limit_that_works(splitbrain, folder, capfd):
@@ -94,6 +101,56 @@ def test_check_counts_its_steps_and_advises_a_budget_once(splitbrain, capfd):
     limited = splitbrain("check", "hard.jsonl", *advised_option(stderr))
     assert limited.exit_code == 4
     assert "search budget of 100 steps exhausted" in limited.stdout
+
+
+def blind_transactions():
+    """Return concurrent transactions whose reads leave the order of the writes to be searched."""
+    return [
+        [["w", f"k{n % 3}", n], ["w", f"k{(n + 1) % 3}", n], ["r", f"k{(n + 2) % 3}", n - 1]]
+        for n in range(24, 1, -1)
+    ] + [[["w", "k1", 1], ["w", "k2", 1]]]
+
+
+@pytest.mark.parametrize("consistency", ["sequential", "serializable"])
+@pytest.mark.usefixtures("hard_history")
+def test_budget_that_check_advises_limits_its_other_searches(
+    splitbrain, folder, capfd, consistency
+):
+    if consistency == "serializable":
+        call = {"start": 0, "end": 9, "kind": "ok", "op": "txn"}
+        lines = [
+            json.dumps({**call, "client": f"c{n}", "value": steps, "result": steps}) + "\n"
+            for n, steps in enumerate(blind_transactions())
+        ]
+        (folder / "hard.jsonl").write_text("".join(lines))
+    command = "check", "hard.jsonl", "--consistency", consistency
+    splitbrain(*command)
+    stderr = capfd.readouterr().err
+    assert max(printed_steps(stderr)) > 200
+    assert splitbrain(*command, *advised_option(stderr)).exit_code != 2
+    assert max(printed_steps(capfd.readouterr().err), default=0) <= 200
+
+
+@pytest.mark.parametrize(
+    ("check", "scenario"),
+    [("sequential", WRITES), ("atomic-transactions", COMMITS)],
+    ids=["sequential", "transactions"],
+)
+def test_setting_that_run_advises_limits_its_other_searches(
+    splitbrain, folder, capfd, check, scenario
+):
+    (folder / "hard.yaml").write_text(scenario)
+    splitbrain("run", "hard.yaml")
+    option = advised_option(capfd.readouterr().err)
+    assert option == ["--set", f"checks.{check}.steps=100"]
+    assert splitbrain("run", "hard.yaml", *option).exit_code != 2
+    assert set(re.findall(r"of at most (\S+) steps", capfd.readouterr().err)) == {"100"}
+
+
+@pytest.mark.usefixtures("hard_history")
+def test_python_api_prints_no_progress(folder, capfd):
+    assert sb.check_history(folder / "hard.jsonl").verdict == "violated"
+    assert capfd.readouterr().err == ""
 
 
 @pytest.mark.usefixtures("hard_history")
