@@ -110,6 +110,19 @@ def test_edit_does_not_name_what_is_derived_from_it():
     assert trial_of("gossip").edits.test == ("faults",)
 
 
+@pytest.mark.parametrize("release", [CURRENT])
+@pytest.mark.parametrize(
+    ("timeouts_us", "edits"),
+    [((150_000, 152_000), ("checks.eventual-leader.bound",)), ((200_000, 400_000), ())],
+)
+def test_class_whose_timeouts_admit_no_bound_shows_no_fix_of_a_missed_one(timeouts_us, edits):
+    cli("campaign raft.yaml --seeds 1 --workers 1 --out runs/raft", codes=(1,))
+    options = f"type(RaftServer.options)(election_timeout_us={timeouts_us})"
+    edit("dormant.py", "(RaftServer):", f"(RaftServer):\n    options = {options}\n")
+    fix_the_classes()
+    assert trial_of("raft").edits.test == edits
+
+
 @old_releases
 def test_dropping_a_check_of_auto_is_an_edit():
     edit("raft.yaml", "checks: auto", "checks: [replicated-log, eventual-leader]")

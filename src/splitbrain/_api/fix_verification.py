@@ -28,6 +28,7 @@ from splitbrain._api.failing_runs import guarded_imports
 from splitbrain._api.importable_names import interactive_code
 from splitbrain._api.loading import dotted, load_with
 from splitbrain._api.verdicts import CheckedResult
+from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.loader import FOLDERS, find
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.overrides import parse_assignment
@@ -43,6 +44,7 @@ from splitbrain.search.campaign.fix_confidence import (
 )
 from splitbrain.search.campaign.scenario_edits import (
     ScenarioEdits,
+    has_lost_bound,
     predicate_digests,
     scenario_edits,
 )
@@ -375,6 +377,9 @@ def fix_trial(
         changed = bool(overrides) or redefined or plan.identity["code"] != known.code
         changed = changed or bool(known.inputs and known.inputs.changed())
         changed = changed or bool(edits.configuration)
+        check = CheckName.parse(known.check).id
+        if not edits.test and has_lost_bound(known.raw, plan.scenario, check, known.rule):
+            edits = replace(edits, test=(f"checks.{check}.bound",))
         yield FixTrial(known, plan, confidence, changed, bool(edits.test), edits)
 
 

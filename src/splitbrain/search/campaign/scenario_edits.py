@@ -25,8 +25,16 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.loader import scenario_of
-from splitbrain.scenarios.model import AUTO, Scenario, has_auto, split_entry, without_description
+from splitbrain.scenarios.model import (
+    AUTO,
+    UNKNOWN_BOUND,
+    Scenario,
+    has_auto,
+    split_entry,
+    without_description,
+)
 from splitbrain.scenarios.process.node_kinds import Kind
 from splitbrain.scenarios.releases import as_stored_by, release_overrides
 from splitbrain.sim.programs.command.keys import CommandKeys
@@ -85,6 +93,24 @@ def scenario_edits(
         else:
             test.append(".".join(path))
     return ScenarioEdits(tuple(configuration), tuple(test))
+
+
+def has_lost_bound(stored: Mapping[str, Any], scenario: Scenario, check: str, rule: str) -> bool:
+    """Return whether a rule had a time bound in a campaign, and ``auto`` no longer derives one.
+
+    That happens if a class's new timeouts admit no bound. No seed can then miss it.
+    """
+    if scenario.completion is None or check not in BUNDLED_CHECKS:
+        return False
+    if not any(one.id == rule and one.liveness for one in BUNDLED_CHECKS[check].obligations):
+        return False
+    return _count_bounds(scenario.raw, check) < _count_bounds(stored, check)
+
+
+def _count_bounds(raw: Mapping[str, Any], check: str) -> int:
+    entries = map(split_entry, _check_items(raw.get("checks")))
+    bounds = [options.get("bound") for name, options in entries if name == check]
+    return sum(bound not in (None, UNKNOWN_BOUND) for bound in bounds)
 
 
 def _edits_since_completed(
