@@ -95,6 +95,7 @@ class Unavailability:
     that no fault or election explains is longer than ``threshold_us``. ``asked_us`` is the time
     from the first invocation to the end of the last operation.
     ``idle_us`` has, for each window, the time after failures in which no operation was pending.
+    ``slow_requests`` exceeded the threshold too, but succeeded at the pace of a slow phase.
     """
 
     windows: tuple[Gap, ...]
@@ -102,6 +103,7 @@ class Unavailability:
     longest_gap_us: int
     asked_us: int
     idle_us: tuple[int, ...] = ()
+    slow_requests: tuple[ClientOperation, ...] = ()
 
     def to_json(self) -> dict[str, Any]:
         """Return the outage metrics as a JSON-serializable dict, with times in µs."""

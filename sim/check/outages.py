@@ -26,7 +26,7 @@ from __future__ import annotations
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
-from itertools import chain, filterfalse
+from itertools import chain
 from math import inf
 from statistics import median_low
 from typing import TYPE_CHECKING, NamedTuple
@@ -76,11 +76,16 @@ def outages_of(
         fault_ends_us=ends_us,
         elections_us=sorted(tenure.from_us for tenure in tenures),
     )
-    undisturbed = _undisturbed_requests(operations, faults, causes)
+    undisturbed = _undisturbed_requests(operations, causes)
     phases = find_slow_phases(undisturbed, by_length.threshold_us, sorted(chain(*causes)))
     search = _OutageSearch(operations, end_us, by_length.threshold_us, causes, phases)
     windows = tuple(search.outages())
-    return replace(by_length, windows=windows, idle_us=idle_times_us(operations, end_us, windows))
+    return replace(
+        by_length,
+        windows=windows,
+        idle_us=idle_times_us(operations, end_us, windows),
+        slow_requests=tuple(filter(search.is_slow_by_its_phase, undisturbed)),
+    )
 
 
 def count_in_flight(
@@ -125,29 +130,15 @@ class _Causes(NamedTuple):
 
 
 def _undisturbed_requests(
-    operations: Iterable[ClientOperation], faults: Iterable[FaultTimes], causes: _Causes
+    operations: Iterable[ClientOperation], causes: _Causes
 ) -> list[ClientOperation]:
-    """Return the successful requests that show the service's own pace, in the order of sending.
-
-    A fault that interrupts the service and then ends must not set that pace. Otherwise a long
-    slowdown would be less of an outage than a short one.
-    """
-    served = [request for request in operations if request.kind == "ok"]
-    ready_us = min(request.end_us(0) for request in served)
-    interruptions = [
-        fault
-        for fault in faults
-        if fault.acted and fault.began_us >= ready_us and fault.ended_us is not None
-    ]
-    starts_us = sorted(fault.began_us for fault in interruptions)
-    ends_us = fault_ends_us(interruptions)
-
-    def is_disturbed(request: ClientOperation) -> bool:
-        sent_us = request.invoked_us
-        is_interrupted = bisect_right(starts_us, sent_us) > bisect_right(ends_us, sent_us)
-        return is_interrupted or causes.has_any(sent_us, request.end_us(0))
-
-    return sorted(filterfalse(is_disturbed, served), key=lambda request: request.invoked_us)
+    """Return the successful requests that met no cause, in the order of sending."""
+    undisturbed = (
+        request
+        for request in operations
+        if request.kind == "ok" and not causes.has_any(request.invoked_us, request.end_us(0))
+    )
+    return sorted(undisturbed, key=lambda request: request.invoked_us)
 
 
 class _Latency(NamedTuple):
@@ -229,6 +220,11 @@ class _OutageSearch:
             if phase.after_us < request.invoked_us < phase.before_us:
                 return baseline
         return self._run_baseline
+
+    def is_slow_by_its_phase(self, request: ClientOperation) -> bool:
+        """Return whether a request exceeds the run's threshold, but not that of its phase."""
+        wait_us = self._wait_us(request)
+        return self._threshold_us < wait_us <= self._baseline(request).threshold_us
 
     def outages(self) -> Iterator[Gap]:
         """Yield the outages. Each begins with its first request that nothing has overtaken."""

@@ -5,7 +5,7 @@ They do not depend on any request, nor on a threshold.
 """
 
 import random
-from itertools import pairwise
+from itertools import combinations, pairwise
 from typing import NamedTuple
 
 MS = 1000
@@ -115,7 +115,7 @@ def changing_speed_scenario(seed):
         "checks": [],
         "metrics": ["operations"],
     }
-    when = rng.choice([{"at": "0s", "until": change}, {"at": change}])
+    when = rng.choice([{"at": "0s", "until": change}, {"at": change}, {"at": "2s", "until": "4s"}])
     slowdowns = [
         {**when, "link": "all", "delay": f"{slow_ms}ms"},
         {**when, "disk": "all", "fault": "slow", "delay": f"{slow_ms}ms"},
@@ -220,6 +220,27 @@ def misdirected_requests_us(run):
             if 2 * len(cluster.reached_by(server, event["t"])) <= len(cluster.nodes):
                 times_us.add(event["t"])
     return times_us
+
+
+def has_no_pace(run, at_us):
+    """Return whether the faults and elections around a time leave no two requests in a row.
+
+    One slow request between two such changes looks the same whether a stall or a distant leader
+    has held it up.
+    """
+    changes_us = [
+        at for at, _, seen, _ in run.observations if type(seen).__name__ == "BecameLeader"
+    ]
+    for fault in run.fault_records:
+        changes_us += [fault.began_us, fault.ended_us or run.end_us]
+    from_us = max((change for change in changes_us if change <= at_us), default=0)
+    to_us = min((change for change in changes_us if change > at_us), default=run.end_us)
+    between = [
+        one
+        for one in run.history
+        if one.outcome and from_us <= one.invoked_us <= one.completed_us < to_us
+    ]
+    return not any(one.completed_us <= later.invoked_us for one, later in combinations(between, 2))
 
 
 class Score(NamedTuple):

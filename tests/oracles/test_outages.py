@@ -8,6 +8,7 @@ import splitbrain as sb
 from tests.oracles.outage_runs import (
     Period,
     changing_speed_scenario,
+    has_no_pace,
     misdirected_requests_us,
     periods_without_service,
     scenario_for,
@@ -76,15 +77,10 @@ def test_outages_and_failovers_agree_with_the_trace(seeds):
 )
 def test_outages_agree_with_the_trace_if_a_run_has_a_slow_and_a_fast_phase(seeds):
     n_real = 0
-    invented = {}
     for seed in seeds:
         run, periods, outages = measured(seed, changing_speed_scenario)
         found = score(periods, outages, run.history, misdirected_requests_us(run))
         assert found.missed == [], seed
         n_real += len(found.real)
-        if found.invented:
-            invented[seed] = found.invented
+        assert [one for one in found.invented if not has_no_pace(run, one.from_us)] == [], seed
     assert n_real >= len(seeds) / 3
-    # A failover may leave a slow phase with just a request or two, which look like a stall.
-    assert all(len(outages) <= 2 for outages in invented.values()), invented
-    assert len(invented) <= len(seeds) / 20, invented

@@ -132,6 +132,19 @@ def counted_outages(run, line, count, lasting, idle):
     assert int(count) <= len({start for start, _ in periods})
 
 
+@sentence(r"(\d+) requests? succeeds?, but takes? SPAN")
+def slow_requests(run, line, count, took):
+    served = [one for one in within(line, run.replies()) if one.get("outcome") == "ok"]
+    latencies = sorted(one["end"] - one["t"] for one in served)
+    # Quicker ones are not counted, nor are those that waited for a fault or an election.
+    assert int(count) <= len(latencies)
+    assert any(
+        is_span(took, [shortest, longest])
+        for first, shortest in enumerate(latencies)
+        for longest in latencies[first + int(count) - 1 :]
+    )
+
+
 @sentence(r"(\d+) requests in a row at NODES do not succeed, within SPAN")
 def failures_in_a_row(run, line, count, names, span):
     own = requests(run, "request", names)

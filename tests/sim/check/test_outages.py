@@ -100,11 +100,16 @@ def test_requests_that_each_meet_a_fault_are_no_phase():
     assert len(outages(*slow_phase(5000, 10), faults=faults)) == 10
 
 
-def test_slowdown_sets_the_pace_unless_it_begins_in_a_running_service_and_ends():
-    requests = slow_phase(5000, 10)
-    assert len(outages(*requests, faults=[Fault(4900, 9100)])) == 10
-    assert outages(*requests, faults=[Fault(4900)]) == []
-    assert outages(*slow_phase(0, 10), faults=[Fault(0, 4050)], around=steady(4100, 9000)) == []
+@pytest.mark.parametrize("fault", [Fault(4900), Fault(4900, 9100)])
+def test_end_of_a_slowdown_does_not_turn_it_into_outages(fault):
+    assert outages(*slow_phase(5000, 10), faults=[fault]) == []
+
+
+def test_slow_requests_are_those_that_only_their_phase_keeps_from_being_stalls():
+    phase = [*slow_phase(4000, 10, takes=200), *slow_phase(8500, 5, takes=200)]
+    stall = request(6000, 8001)
+    found = outages_of([*BEFORE, request(2000, 2500), *AFTER, *phase, stall], END, None, [], [])
+    assert found.slow_requests == tuple(phase)
 
 
 def test_one_quick_request_shows_that_the_service_is_no_slower():

@@ -30,8 +30,8 @@ class Entry(Struct, frozen=True, omit_defaults=True):
         to_us: The time of the last one.
         kind: ``fault``, ``repair``, ``violation``, ``leader``, ``election``, ``stall``,
             ``overwrite``, ``lag``, ``suspicion``, ``detector``, ``spread``, ``transaction``,
-            ``doubt``, ``operation``, ``membership``, ``outage``, ``convergence``, ``loss``,
-            ``majority``, ``exit`` or ``observation``.
+            ``doubt``, ``operation``, ``membership``, ``outage``, ``slow``, ``convergence``,
+            ``loss``, ``majority``, ``exit`` or ``observation``.
         text: What happened, in words.
         nodes: The nodes at which it happened.
         causes: For refused votes, the rule or the lock behind each of the first few.

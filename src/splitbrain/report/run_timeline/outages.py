@@ -18,6 +18,8 @@ fails three times and never succeeds again. Types are examined before clients, a
 The last line is an outage of the whole service. It is a window of the metric ``operations``, and
 has the same length. That window begins at 0.6 s, before its cause, so we list an outage after a
 fault in its first tenth, unless it had clearly started before that fault.
+
+A phase in which all requests are slow has no outages, so a line says how long its requests took.
 """
 
 from __future__ import annotations
@@ -34,6 +36,7 @@ from splitbrain.report.run_timeline.facts import (
     first_fitting,
     format_lengths,
     format_nodes,
+    format_range,
     group_by,
     nodes_of,
 )
@@ -119,6 +122,8 @@ def outage_facts(
         for client, of_client in group_by(operations, lambda operation: operation.client).items():
             yield from outages.partial(of_client, "request", clients=(client,))
     yield from outages.total()
+    if not is_detailed:
+        yield from outages.slow_requests()
 
 
 class _Outages:
@@ -242,6 +247,13 @@ class _Outages:
                 extent = extent._replace(unasked_us=unasked_us)
             yield self._after_fault(fact, gap, extent)
 
+    def slow_requests(self) -> Iterator[Fact]:
+        """Yield the requests that would be stalls, were they not part of a slow phase."""
+        for request in self._whole.slow_requests:
+            if request.invoked_us < self._load_end_us:
+                sent_us = request.invoked_us
+                yield Fact(sent_us, "slow", _describe_slow, is_minor=True, data=request.latency_us)
+
     def _total_gaps(self, success_times: Sequence[int]) -> list[Gap]:
         """Return the windows in which an unclaimed outage begins, without the wait for start-up."""
         windows = self._whole.windows
@@ -338,6 +350,13 @@ def _clauses(facts: Sequence[Fact]) -> str:
 
 def _describe_total(facts: Sequence[Fact]) -> str:
     return first_fitting(_clauses(facts), f"{len(facts)} outages{_lengths(facts)}{_idle(facts)}")
+
+
+def _describe_slow(facts: Sequence[Fact]) -> str:
+    latencies = format_range([fact.data for fact in facts])
+    if len(facts) == 1:
+        return f"1 request succeeds, but takes {latencies}"
+    return f"{len(facts):,} requests succeed, but take {latencies}"
 
 
 def _describe_partial(facts: Sequence[Fact]) -> str:
