@@ -43,7 +43,7 @@ def check_delivery(run: RunResult, p: Parameters) -> Result | dict[str, Result]:
         if isinstance(result, Violated):
             result = _with_publication(result, run, rumor)
         results[rumor] = result
-    unlearned = _unlearned_publications(run, results)
+    unlearned = unlearned_publications(run, results)
     for publication in unlearned:
         if _had_time_to_spread(run, publication, p["bound_us"]):
             result = _check_unlearned(run, publication, p["bound_us"])
@@ -63,7 +63,7 @@ def _rumor_of(publication: OperationRecord) -> str:
     return str(field_of(publication.call, "rumor"))
 
 
-def _unlearned_publications(run: RunResult, learned: Collection[str]) -> list[OperationRecord]:
+def unlearned_publications(run: RunResult, learned: Collection[str]) -> list[OperationRecord]:
     """Return the successful calls of ``Publish`` whose rumor no node has learned."""
     from splitbrain.protocols.dissemination.rumor import RumorMongering
 

@@ -11,21 +11,23 @@ to have happened: a node has learned the rumor from another, or a detector has s
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, NamedTuple
 
 from splitbrain.protocols.contract import field_of, kind_of
+from splitbrain.scenarios.checks.checker_inputs import down_times, rumor_arrivals
 from splitbrain.scenarios.checks.deadlines import stable_from
 from splitbrain.scenarios.checks.definition import Checker, Parameters
 from splitbrain.scenarios.checks.failure_detectors import per_detector
 from splitbrain.scenarios.checks.leadership import check_eventual_leader
-from splitbrain.scenarios.checks.rumors import check_delivery
+from splitbrain.scenarios.checks.rumors import check_delivery, unlearned_publications
 from splitbrain.sim.check import detectors, gossip
 from splitbrain.sim.check.detectors import EVENTUAL_STRONG_ACCURACY, STRONG_COMPLETENESS
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Ok, Result, Unknown, Violated
 from splitbrain.sim.check.suspicion_timeline import PairRecord
+from splitbrain.sim.units import format_duration
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.model import CheckSpec
@@ -35,6 +37,7 @@ NamedResults = list[tuple[str, Result]]
 
 SEEN = Obligation("seen-to-hold", "guarantees without a time bound")
 _FINAL_SHARE = 4  # a state must last for the last quarter of the time since the faults
+_DETECTION_MARGIN = 2  # in multiples of the longest time that a detection took in the run
 
 
 class Unmet(NamedTuple):
@@ -73,6 +76,15 @@ def _see_delivery(run: RunResult, parameters: Parameters) -> Result | dict[str, 
             sources.setdefault(str(field_of(call.call, "rumor")), set()).add(call.node)
     if sources and all(live <= nodes for nodes in sources.values()):
         return Evidence().lacks(gossip.DELIVERY, "every live node is itself a source of the rumor")
+    # Only a bound can tell whether a source had the time to pass a rumor on before it crashed.
+    for call in unlearned_publications(run, rumor_arrivals(run)):
+        if any(crash_us >= call.invoked_us for crash_us, _ in down_times(run)[call.node]):
+            rumor = field_of(call.call, "rumor")
+            why = (
+                f"{call.node} acknowledged the rumor {rumor!r} and later crashed, and no node "
+                "learned it; publish it at a node that stays up"
+            )
+            return Evidence().lacks(gossip.DELIVERY, why)
     results = check_delivery(run, {"bound_us": run.end_us + 1})  # no deadline comes
     if isinstance(results, dict):
         return {rumor: _without_deadline(result) for rumor, result in results.items()}
@@ -86,35 +98,89 @@ def _without_deadline(result: Result) -> Result:
 
 
 def _see_completeness(records: Sequence[PairRecord], run: RunResult, p: Parameters) -> Result:
-    if all(record.permanent_crash_us() is None for record in records):
-        return _see_longest_outage(records)
+    if not _has_permanent_crash(records):
+        return _see_outages(records)
     from_us = _final_period_start_us(run, "strong-completeness")
-    return detectors.check_strong_completeness(records, 0, from_us)
+    result = detectors.check_strong_completeness(records, 0, from_us)
+    return _unless_outage_is_missed(result, records)
 
 
-def _see_longest_outage(records: Sequence[PairRecord]) -> Result:
-    """Pass if the monitors that ran throughout the longest outage came to suspect its node."""
-    evidence = Evidence(STRONG_COMPLETENESS)
-    outages = {(record.target, *down) for record in records for down in record.target_downtimes()}
-    if not outages:
-        return evidence.lacks(STRONG_COMPLETENESS, "no monitored node crashed")
-    target, from_us, until_us = max(sorted(outages), key=_length_us)
+def _has_permanent_crash(records: Sequence[PairRecord]) -> bool:
+    return any(record.permanent_crash_us() is not None for record in records)
+
+
+class _Outage(NamedTuple):
+    """A downtime of a target, throughout which its monitor was running."""
+
+    record: PairRecord
+    from_us: int
+    until_us: int
+
+    @property
+    def length_us(self) -> int:
+        return self.until_us - self.from_us
+
+    def detection_us(self) -> int | None:
+        """Return how long the monitor took to raise a suspicion, or None if it raised none."""
+        for change in self.record.suspicion_changes():
+            if change.suspected and self.from_us <= change.time_us < self.until_us:
+                return change.time_us - self.from_us
+        return None
+
+    def is_trusted_after(self, delay_us: int) -> bool:
+        """Return whether the monitor trusts the target although it has been down for this long."""
+        if delay_us >= self.length_us:
+            return False
+        start_us = self.from_us + delay_us
+        trust = self.record.find_first_output_equal_to(False, start_us, self.until_us - 1)
+        return trust is not None
+
+    def as_missed(self) -> Result:
+        why = (
+            f"{self.record.monitor} trusted {self.record.target} late in its outage of "
+            f"{format_duration(self.length_us)}; let it stay down"
+        )
+        return Evidence().lacks(STRONG_COMPLETENESS, why)
+
+
+def _outages(records: Sequence[PairRecord]) -> Iterator[_Outage]:
     for record in records:
         absences = (*record.monitor_downs, *record.monitor_pauses)
-        was_absent = any(start < until_us and from_us < end for start, end in absences)
-        if record.target != target or was_absent:
-            continue
-        changes = [change for change in record.suspicion_changes() if change.time_us < until_us]
-        if not (changes and changes[-1].suspected):
-            why = f"{target} came back before {record.monitor} suspected it; let it stay down"
-            return Evidence().lacks(STRONG_COMPLETENESS, why)
-        evidence.count(STRONG_COMPLETENESS, int(changes[-1].time_us >= from_us))
-    return evidence.verdict(f"{target} was suspected while it was down")
+        for from_us, back_us in record.target_downtimes():
+            until_us = min(back_us, record.end_us)
+            if not any(start < until_us and from_us < end for start, end in absences):
+                yield _Outage(record, from_us, until_us)
 
 
-def _length_us(outage: tuple[str, int, int]) -> int:
-    _, from_us, until_us = outage
-    return until_us - from_us
+def _see_outages(records: Sequence[PairRecord]) -> Result:
+    """Pass if every node comes back, but the one with the longest outage was suspected by then."""
+    evidence = Evidence(STRONG_COMPLETENESS)
+    outages = [*_outages(records)]
+    longest_us = max((outage.length_us for outage in outages), default=0)
+    if not longest_us:
+        return evidence.lacks(STRONG_COMPLETENESS, "no node crashed while its monitor was running")
+    for outage in outages:
+        if outage.length_us == longest_us and outage.is_trusted_after(longest_us - 1):
+            return outage.as_missed()
+        evidence.count(STRONG_COMPLETENESS, int(outage.detection_us() is not None))
+    return _unless_outage_is_missed(evidence.verdict("a node was suspected while down"), records)
+
+
+def _unless_outage_is_missed(result: Result, records: Sequence[PairRecord]) -> Result:
+    """Withdraw a pass if an outage went unsuspected for far longer than any detection took.
+
+    A detector that spares one node, or that withdraws a suspicion, may be right about the rest.
+    """
+    if not isinstance(result, Ok):
+        return result
+    outages = [*_outages(records)]
+    slowest_us = max((outage.detection_us() or 0 for outage in outages), default=0)
+    if not slowest_us:
+        return result
+    for outage in outages:
+        if outage.is_trusted_after(_DETECTION_MARGIN * slowest_us):
+            return outage.as_missed()
+    return result
 
 
 def _see_accuracy(records: Sequence[PairRecord], run: RunResult, p: Parameters) -> Result:
@@ -130,11 +196,10 @@ def _see_accuracy(records: Sequence[PairRecord], run: RunResult, p: Parameters) 
 def _see_both(records: Sequence[PairRecord], run: RunResult, p: Parameters) -> Result:
     from_us = _final_period_start_us(run, "eventually-perfect")
     result = detectors.check_eventually_perfect(records, from_us, 0)
-    has_crash = any(record.permanent_crash_us() is not None for record in records)
-    if has_crash or not isinstance(result, Ok):
-        return result
-    outage = _see_longest_outage(records)
-    return result if isinstance(outage, Ok) else outage
+    if _has_permanent_crash(records) or not isinstance(result, Ok):
+        return _unless_outage_is_missed(result, records)
+    outages = _see_outages(records)
+    return result if isinstance(outages, Ok) else outages
 
 
 CHECKERS: dict[str, Checker] = {

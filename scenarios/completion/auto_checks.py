@@ -95,6 +95,9 @@ def _choose(
             guarantee = replace(guarantee, unless=guarantee.why_not_in_auto)
         why = guarantee.unless
         due_us = start_us + guarantee.bound_us
+        if conditions.drift_ppm and conditions.has_open_end:
+            # Such a file once had no bounds, and the event that a fault waits for may come late.
+            due_us *= 2
         is_too_short = guarantee.bound_us and due_us >= draft.duration_us
         # A protocol with nothing else to check keeps the check, which then asks for a longer run.
         has_other = has_own_checks or any(not other.bound_us for other in chosen.values())

@@ -15,6 +15,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Self
 
+from splitbrain.protocols.values import MINUTE
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.rounding import round_up
 from splitbrain.scenarios.checks.unknown_bounds import Unmet, calm_from_us
@@ -33,10 +34,8 @@ from splitbrain.scenarios.verdict.simulator import Simulator
 from splitbrain.sim.faults.plan import serialize_plan
 from splitbrain.sim.units import format_duration
 
-# In multiples of the time that the run had left after its faults.
-_CONTROL_BOUND = 2
-_BOUND = 8
-_LENGTH = 9
+_BOUND = 8  # in multiples of the time that the run had left after its faults
+_MARGIN = 4  # by which the bundled class must beat that bound
 _check = partial(check_with, ())
 
 
@@ -86,9 +85,11 @@ def _examine(run: RunResult, unmet: Unmet, simulator: Simulator) -> Outcome:
     if not has_changed_class(run.scenario):
         return Outcome("if the system is only slow, raise `duration`")
 
-    duration_us = round_up(calm_us + _LENGTH * left_us, digits=2)
+    # A run may end just after a fault, and a multiple of that moment would convict a slow subclass.
+    bound_us = round_up(max(_BOUND * left_us, MINUTE), digits=2)
+    # Whatever meets the bound then lasts for over a quarter of the time, and so would be seen.
+    duration_us = round_up(calm_us + bound_us * 7 // 5, digits=2)
     duration = format_duration(duration_us)
-    bound_us = round_up(_BOUND * left_us, digits=2)
     longer = _variant(run, spec, bound_us, duration_us)
 
     def misses(seed: int) -> bool:
@@ -99,7 +100,7 @@ def _examine(run: RunResult, unmet: Unmet, simulator: Simulator) -> Outcome:
         return Outcome(f"it is met with `duration: {duration}`")
     if "violated" not in verdicts:
         return Outcome(f"a run of {duration} cannot decide it either")
-    control = as_bundled(_variant(run, spec, _CONTROL_BOUND * left_us, duration_us))
+    control = as_bundled(_variant(run, spec, bound_us // _MARGIN, duration_us))
     n_passed = 0
     for again in run_controls(control, run.seed, simulator):
         if _verdicts(again, spec) != {"ok"}:

@@ -50,7 +50,8 @@ def violation_message(run: RunResult) -> str:
     text = explained_violation(run)
     if words not in text:
         text += f"\n\nverdict: {printable(words)}"
-    for note in broken_rule_notes(run):
+    experiment_notes = () if run.conclusion is None else run.conclusion.notes
+    for note in (*experiment_notes, *broken_rule_notes(run)):
         text += f"\n\nnote: {printable(note)}"
     return text
 

@@ -4,8 +4,10 @@ import pytest
 
 import splitbrain as sb
 from splitbrain.protocols.consensus.raft.server import RaftServer
-from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
+from splitbrain.protocols.detectors.heartbeat import Expire, PushHeartbeat
+from splitbrain.protocols.detectors.observations import Trust
 from splitbrain.protocols.dissemination.rumor import RumorMongering
+from splitbrain.testing import check as check_example
 from tests.verdicts.experiment_cases import SelfishRumor
 
 pytestmark = [pytest.mark.moderate, pytest.mark.filterwarnings("ignore::UserWarning")]
@@ -53,6 +55,37 @@ class SkipsHeartbeats(PushHeartbeat):
     def disseminate_heartbeat(self, ctx):
         if self.sequence % 6 < 2:
             super().disseminate_heartbeat(ctx)
+
+
+class SparesThirdNode(PushHeartbeat):
+    def suspect_peer_or_postpone(self, ctx, name, peer):
+        if peer != "n3":
+            super().suspect_peer_or_postpone(ctx, name, peer)
+
+
+class Wavers(PushHeartbeat):
+    """Withdraws each suspicion for a moment, whenever it sends a heartbeat."""
+
+    def disseminate_heartbeat(self, ctx):
+        super().disseminate_heartbeat(ctx)
+        for name, peer in sorted(self.suspected):
+            self.suspected -= {(name, peer)}
+            ctx.observe(Trust(name, peer))
+            ctx.set_timer(Expire(name, peer), after=1000)
+
+
+class PatientDetector(PushHeartbeat):
+    """Is correct, but waits for 20 s."""
+
+    def update_suspicion(self, ctx, name, peer, estimator):
+        super().update_suspicion(ctx, name, peer, estimator)
+        ctx.set_timer(Expire(name, peer), after=20_000_000)
+
+
+class DropsSecondRumor(RumorMongering):
+    def learn_rumor(self, ctx, rumor):
+        if rumor != "second":
+            super().learn_rumor(ctx, rumor)
 
 
 class SilentLeader(RaftServer):
@@ -120,6 +153,37 @@ def test_detector_that_suspects_nobody_never_passes(faults, loss):
     assert not run(TrustsEveryone, faults=faults, link={"loss": loss}, **SERVICE).passed
 
 
+@pytest.mark.parametrize("first", [CRASH, OUTAGE])
+@pytest.mark.parametrize("loss", ["0%", "5%"])
+def test_detector_that_misses_one_of_two_crashes_does_not_pass(first, loss):
+    faults = [first, {"at": "20s", "crash": "n3", "for": "9s"}]
+    sections = {"faults": faults, "link": {"loss": loss}, **SERVICE}
+    assert run("heartbeat", **sections).passed
+    assert "n1 trusted n3 late in its outage of 9s" in run(SparesThirdNode, **sections).verdict.why
+
+
+def test_detector_that_withdraws_its_suspicion_during_an_outage_does_not_pass():
+    assert "trusted n2 late in its outage" in run(Wavers, faults=[OUTAGE], **SERVICE).verdict.why
+
+
+def test_rumor_that_is_dropped_does_not_pass_because_its_source_restarts_later():
+    publish = {"at": "1s", "node": "n1", "invoke": "Publish"}
+    workload = [{**publish, "with": {"rumor": rumor}} for rumor in ("first", "second")]
+    sections = {"workload": workload, "faults": [{"at": "20s", "crash": "n1", "for": "2s"}], **RING}
+    assert run("gossip", **sections).passed
+    assert "acknowledged the rumor 'second'" in run(DropsSecondRumor, **sections).verdict.why
+
+
+def test_slow_subclass_is_not_convicted_by_a_run_that_ends_just_after_the_fault():
+    result = run(PatientDetector, faults=[CRASH], duration="7s", **SERVICE)
+    assert result.verdict == "unknown" and "it is met with `duration" in result.verdict.why
+
+
+def test_failure_of_a_property_test_says_why_the_run_is_longer():
+    with pytest.raises(AssertionError, match="has no known time bound here"):
+        check_example({"protocol": SelfishRumor, "checks": "auto", **RING})
+
+
 def test_rumor_that_every_live_node_publishes_shows_nothing():
     publish = {"at": "1s", "invoke": "Publish", "with": {"rumor": "news"}}
     workload = [{**publish, "node": node} for node in ("n1", "n2", "n3")]
@@ -179,6 +243,14 @@ def test_guarantee_that_the_environment_rules_out_stays_left_out(protocol, secti
 def test_listed_bound_replaces_the_unknown_one():
     result = run("gossip", checks=["auto", {"delivered-to-all": {"bound": "1s"}}], **RING)
     assert result.verdict == "violated" and not unknown_bounds(result)
+
+
+def test_triggered_fault_keeps_its_duration_where_drift_once_ruled_out_every_bound():
+    faults = [{"at": "0s", "after": {"sends": "AppendEntries", "skip": 60}, "crash": "trigger"}]
+    sections = {"clocks": {"n1": {"ppm": 50}}, "faults": faults}
+    assert run("raft", duration="3s", release="1.0", **sections).passed
+    assert run("raft", duration="3s", **sections).passed
+    assert "eventual-leader" in dict(run("raft", **sections).checks)
 
 
 def test_own_check_keeps_its_duration_where_drift_once_ruled_out_every_bound():
