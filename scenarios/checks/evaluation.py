@@ -7,7 +7,8 @@ modules to use this one only if they search for a violation.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Container
+from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING
 
@@ -153,3 +154,14 @@ def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
     if implicit is None or any(result.verdict == "violated" for _, result in results):
         return results
     return [*results, (recovers.NAME, implicit)]
+
+
+def with_checks(run: RunResult, ids: Container[str]) -> RunResult:
+    """Return a copy of a run whose scenario has only the checks with these ids."""
+    specs = tuple(spec for spec in run.scenario.checks if spec.id in ids)
+    return replace(run, scenario=replace(run.scenario, checks=specs))
+
+
+def evaluate_only(run: RunResult, ids: Container[str]) -> list[tuple[str, Result]]:
+    """Evaluate the checks with these ids. The implicit ``recovers`` may have a result too."""
+    return evaluate_checks(with_checks(run, ids))

@@ -10,7 +10,7 @@ from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.dropped_logs import withdraw_if_log_was_dropped
-from splitbrain.scenarios.checks.evaluation import evaluate_checks
+from splitbrain.scenarios.checks.evaluation import evaluate_only
 from splitbrain.scenarios.checks.violation_kinds import NO_EXCEPTION
 
 if TYPE_CHECKING:
@@ -56,7 +56,7 @@ _OTHER_RULES = {
 _CHECKS = {
     **_DETECTOR,
     "strong-accuracy": "no live node is suspected",
-    "delivered-to-all": "every live node gets the rumor in time",
+    "delivered-to-all": "every live node gets the rumor",
     "replicated-log": "all apply the same commands",
     "atomic-commit": "all commit or all abort",
     "atomic-transactions": "each transaction takes effect at once",
@@ -93,11 +93,13 @@ def needs_whole_run(check: str) -> bool:
 
 def check_so_far(run: RunResult) -> RunResult:
     """Return a run in progress with the results of the checks that do not need the whole run."""
-    specs = tuple(spec for spec in run.scenario.checks if not needs_whole_run(spec.id))
+    ids = [spec.id for spec in run.scenario.checks if not needs_whole_run(spec.id)]
     # Checking clears the cache, and the page of the run still needs what its narration put there.
-    partial = replace(run, scenario=replace(run.scenario, checks=specs), known=dict(run.known))
+    partial = replace(run, known=dict(run.known))
     # Only an extension of the run can confirm what the implicit `recovers` suspects.
-    checks = [(name, result) for name, result in evaluate_checks(partial) if name != recovers.NAME]
+    checks = [
+        (name, result) for name, result in evaluate_only(partial, ids) if name != recovers.NAME
+    ]
     checked = replace(run, checks=checks)
     withdraw_if_log_was_dropped(checked)
     return checked

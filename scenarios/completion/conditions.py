@@ -58,7 +58,7 @@ _BYZANTINE_KINDS = (
 
 @dataclass(frozen=True, slots=True)
 class Conditions:
-    """What a protocol must cope with in a scenario. Each text is a reason, or "" if there is none.
+    """The links and faults that a protocol must cope with. Each text is a reason, or "".
 
     Attributes:
         network: The links after the last fault.

@@ -63,7 +63,7 @@ class Arrivals:
 
 
 class Timeouts(NamedTuple):
-    """What an estimator makes of the worst arrivals.
+    """An estimator's timeouts under the worst arrivals.
 
     Attributes:
         longest_us: The longest silence that it tolerates.
@@ -179,7 +179,8 @@ def _drifted_us(time_us: int, ppm: int) -> int:
 
 
 def _measure_timeouts(fresh: Estimator, arrivals: Arrivals, creep_us: int) -> Timeouts:
-    network, interval_us = arrivals.network, arrivals.interval_us
+    network = arrivals.network
+    interval_us = arrivals.interval_us
     # A heartbeat may come late by the jitter, and the mean may have been learned from early ones.
     needed_us = _drifted_us(interval_us + 2 * network.jitter_us, arrivals.drift_ppm) + creep_us
     longest_us = 0
@@ -205,7 +206,8 @@ def _measure_timeouts(fresh: Estimator, arrivals: Arrivals, creep_us: int) -> Ti
 
 def _disturbances(arrivals: Arrivals) -> Iterator[list[_Heartbeat]]:
     """Yield sequences that begin with the calm heartbeats, and end with one that is on time."""
-    interval_us, slowest_us = arrivals.interval_us, arrivals.network.slowest_us
+    interval_us = arrivals.interval_us
+    slowest_us = arrivals.network.slowest_us
 
     def arrival(sequence: int, late: int = 0) -> _Heartbeat:
         return _Heartbeat(sequence, (sequence + late) * interval_us + slowest_us)

@@ -37,7 +37,8 @@ def detector_guarantees(
     scenario: Scenario, node: Any, conditions: Conditions
 ) -> Iterator[Guarantee]:
     """Yield the guarantees of each of a node's detectors."""
-    interval_us, network = node.interval_us, conditions.network
+    interval_us = node.interval_us
+    network = conditions.network
     arrivals = arrivals_of(scenario, conditions, interval_us, node.estimator_reset_gap_us)
     first_beat = node.first_beat_us or 0
     first_beat_us = first_beat if isinstance(first_beat, int) else first_beat[1]
@@ -164,7 +165,8 @@ def _why_unmodelled(scenario: Scenario, node: Any, conditions: Conditions) -> It
 
 def _why_orphaned(scenario: Scenario, conditions: Conditions) -> str:
     """Say so if a node may stay down together with all its monitors, so that none suspects it."""
-    topology, nodes = scenario.topology, scenario.nodes
+    topology = scenario.topology
+    nodes = scenario.nodes
     if not isinstance(topology, GraphTopology) or topology.mode != "links":
         return ""
     unnamed_down = conditions.unnamed_down

@@ -28,7 +28,8 @@ _CATCH_UP_ROUNDS = 4  # half of the fewest that an election gets, so that a run 
 
 def raft_guarantees(scenario: Scenario, server: Any, conditions: Conditions) -> Iterator[Guarantee]:
     """Yield Raft's safety properties, and then its liveness properties."""
-    options, n_nodes = server.options, len(scenario.nodes)
+    options = server.options
+    n_nodes = len(scenario.nodes)
     yield Guarantee("replicated-log", unless=conditions.byzantine)
     stale_reads = ""
     if options.reads == "lease" and conditions.unsteady_clocks:

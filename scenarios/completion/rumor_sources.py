@@ -120,7 +120,8 @@ def rumor_notes(scenario: Scenario) -> Iterator[str]:
 
 def describe_varying_sources(counts: Mapping[str, int], first_point: Scenario) -> str:
     """Say that the points of a sweep, which ``counts`` names, differ in their number of sources."""
-    fewest, most = min(counts, key=counts.__getitem__), max(counts, key=counts.__getitem__)
+    fewest = min(counts, key=counts.__getitem__)
+    most = max(counts, key=counts.__getitem__)
     return (
         f"the number of the rumor's sources varies, from {counts[fewest]} with {fewest} to "
         f"{counts[most]} with {most}, so that one is sure to survive the faults. More sources "

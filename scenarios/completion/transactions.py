@@ -99,7 +99,8 @@ def _series(first_us: int, last_us: int, times: int) -> Raw:
     if every_us == 0:
         return {"at": format_duration(first_us)}
     if every_us >= MS:
-        first_us, every_us = first_us // MS * MS, every_us // MS * MS
+        first_us = first_us // MS * MS
+        every_us = every_us // MS * MS
     return {"at": format_duration(first_us), "every": format_duration(every_us), "times": times}
 
 
@@ -127,8 +128,10 @@ def _aimed(scenario: Scenario, conditions: Conditions) -> list[Raw]:
 def _contending(participants: Sequence[NodeId], last_us: int) -> list[Raw]:
     """Return transactions of other coordinators, which meet the locks of those on ``x``."""
     # Only read locks keep these two from both committing, which would be write skew.
-    first, last = participants[0], participants[-1]
-    a, b = f"{first}/a", f"{last}/b"
+    first = participants[0]
+    last = participants[-1]
+    a = f"{first}/a"
+    b = f"{last}/b"
     rarely = _series(0, last_us, _RARE)
     workload = [
         rarely | _transact(first, read=[a], add={b: 1}),

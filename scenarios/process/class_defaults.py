@@ -41,6 +41,11 @@ def bundled_base(cls: type) -> type | None:
     return next(correct, None)
 
 
+def extends_bundled(cls: type) -> bool:
+    """Return whether a class is a user's, and has a bundled class among its bases."""
+    return not is_bundled_protocol(cls) and bundled_base(cls) is not None
+
+
 def class_defaults(cls: type) -> list[ClassDefault]:
     """Return the defaults that a user's class sets, in the bundled class's order."""
     base = bundled_base(cls)

@@ -91,7 +91,8 @@ def _may_fail_by_chance(run: RunResult) -> bool:
 
     On a bad network, most such calls fail in a correct cluster too. So all of a rare type may.
     """
-    recovery, traffic = recovers.recovery_of(run), run.scenario.traffic
+    recovery = recovers.recovery_of(run)
+    traffic = run.scenario.traffic
     assert recovery is not None and traffic is not None
     client = traffic.options
     limits = (client.deadline_us, (client.attempts_max or 0) * client.timeout_us)

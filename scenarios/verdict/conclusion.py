@@ -62,7 +62,7 @@ class Conclusion:
 
     @cached_property
     def caveats(self) -> tuple[Caveat, ...]:
-        """What was not checked, and why."""
+        """The things that were not checked, each with its reason."""
         return Notes(self.run, self.outcomes).caveats()
 
     @cached_property

@@ -9,19 +9,21 @@ Only a run that holds ends early, and its events are a prefix of the whole run's
 on as planned. What this can miss is a system that recovers and fails again later, so some seeds
 always run to their end. The instant depends only on the scenario and the seed, and is therefore
 the same in a campaign, a single run and a replay.
+
+Sweeps, shrinking, playgrounds and the examples that ``testing.scenarios`` generates never end a run
+early: they measure, change or examine the rest of it.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import replace
 from typing import Self
 
 from splitbrain.protocols.contract import field_of
 from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.commit_readings import CommitReadings
 from splitbrain.scenarios.checks.deadlines import stable_from
-from splitbrain.scenarios.checks.evaluation import evaluate_checks
+from splitbrain.scenarios.checks.evaluation import evaluate_checks, evaluate_only
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
 from splitbrain.scenarios.model import CheckSpec, Scenario
 from splitbrain.scenarios.process.class_loading import invariant_of, is_bundled_protocol
@@ -99,8 +101,7 @@ class EarlyEnd:
             return False
         if not _are_clients_served(run, calm):
             return False
-        specs = tuple(spec for spec in run.scenario.checks if spec.id in _ABOUT_THE_END)
-        results = evaluate_checks(replace(run, scenario=replace(run.scenario, checks=specs)))
+        results = evaluate_only(run, _ABOUT_THE_END)
         return all(result.verdict == "ok" for _, result in results)
 
     def _have_followers_caught_up(self, run: RunResult) -> bool:
@@ -110,7 +111,8 @@ class EarlyEnd:
         indexes = [field_of(node.process, "commit_index") for node in nodes if node.up]
         if not all(type(index) is int for index in indexes):
             return False
-        committed, self._committed = self._committed, max(indexes, default=0)
+        committed = self._committed
+        self._committed = max(indexes, default=0)
         # A removed server stays behind. A check of the final state knows which ones are members.
         specs = run.scenario.checks
         if _checks_final_state(run.scenario) and not any(map(_demands_catch_up, specs)):
@@ -147,7 +149,8 @@ def _demands_catch_up(spec: CheckSpec) -> bool:
 
 def _planned_times_us(run: RunResult) -> Iterator[int]:
     """Yield the times of all that the scenario has scheduled, and that a run must not skip."""
-    scenario, traffic = run.scenario, run.scenario.traffic
+    scenario = run.scenario
+    traffic = run.scenario.traffic
     assert traffic is not None
     yield max(run.plan.last_end_us(), scenario.last_planned_end_us, traffic.from_us)
     yield from (item.last_us for item in scenario.workload)

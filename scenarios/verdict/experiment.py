@@ -1,4 +1,4 @@
-"""What an experiment is, and how it reports what it found."""
+"""The base class of the experiments, and the record of their findings."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ Name = Literal[
 
 @dataclass(frozen=True, slots=True)
 class Outcome:
-    """What an experiment found, or why it was skipped.
+    """The finding of an experiment, or the reason for which it was skipped.
 
     Attributes:
         text: The finding or the reason, as a clause.

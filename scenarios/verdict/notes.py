@@ -159,7 +159,8 @@ class Notes:
         return _Note.untested("recovery was not tested: too few calls followed the last fault")
 
     def _on_calls(self, recovery: recovers.Recovery | None) -> list[_Note]:
-        run, since_us = self._run, self._since_us
+        run = self._run
+        since_us = self._since_us
         if since_us is None or not self._calls:
             return []
         if self._lacks_late_success():

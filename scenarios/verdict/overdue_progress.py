@@ -8,10 +8,9 @@ it violates the check.
 
 from __future__ import annotations
 
-from dataclasses import replace
 from typing import Self
 
-from splitbrain.scenarios.checks.evaluation import evaluate_checks
+from splitbrain.scenarios.checks.evaluation import evaluate_only
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
 from splitbrain.scenarios.checks.progress import NAME, suspicious_deadlines
 from splitbrain.scenarios.checks.violation_kinds import error_as_violation
@@ -80,7 +79,8 @@ class OverdueProgress(Experiment):
             for call in calls
         )
         later = simulation.result()
-        result.end_us, result.unstored = later.end_us, later.unstored
+        result.end_us = later.end_us
+        result.unstored = later.unstored
 
     def _check_again(self, longer: RunResult) -> None:
         """Evaluate ``progress`` on the longer run. The other checks keep their results."""
@@ -88,7 +88,6 @@ class OverdueProgress(Experiment):
             longer.error = self._error
             longer.checks = [error_as_violation(self._error, longer.end_us)]
             return
-        specs = tuple(spec for spec in longer.scenario.checks if spec.id == NAME)
-        results = evaluate_checks(replace(longer, scenario=replace(longer.scenario, checks=specs)))
+        results = evaluate_only(longer, [NAME])
         late = (result for name, result in results if name == NAME)
         longer.checks = [(name, next(late) if name == NAME else old) for name, old in longer.checks]

@@ -15,6 +15,10 @@ fails, a *control* repeats the probe without faults. Types that had succeeded ag
 when the run ended get a probe of their own, whose bound starts at that end. That case is a
 *relapse*. A type is *owed* if it has yet to show the success that a probe waits for.
 
+Of the other checks, only those of the history see the probe's calls. An exception during the probe
+is a violation, unless the control raises it too. ``decided`` cannot analyze a failure that only the
+probe shows, and the further seeds of a regression test are not extended.
+
 A caller may examine a run's history and final state, so the probe works on a copy: the same seed,
 simulated again. The caller gets the extended run only if the probe changes the verdict. A campaign
 reads little but the verdict, and saves the copy's cost by probing in place. A property-based test
@@ -28,7 +32,7 @@ from dataclasses import replace
 from typing import ClassVar, Self
 
 from splitbrain.scenarios.checks import recovers, tolerance
-from splitbrain.scenarios.checks.evaluation import evaluate_checks
+from splitbrain.scenarios.checks.evaluation import evaluate_only
 from splitbrain.scenarios.checks.recovery_period import describe_control, name_types
 from splitbrain.scenarios.checks.violation_kinds import error_as_violation, error_kind
 from splitbrain.scenarios.runs.caveats import Caveat
@@ -302,7 +306,8 @@ class RecoveryProbe(Experiment):
         result.checks = [*self._checks]  # another probe may have changed those of the run
         self._error = self._await_service(simulation)
         later = replace(simulation.result(), scenario=result.scenario)
-        result.end_us, result.unstored = later.end_us, later.unstored
+        result.end_us = later.end_us
+        result.unstored = later.unstored
         core = tolerance.final_core(later)
         self._why_invalid = ""
         if isinstance(self._error, CannotRun):
@@ -367,10 +372,9 @@ class RecoveryProbe(Experiment):
     def _check_history_again(self, result: RunResult) -> None:
         """Let the history checks see the late results, which may show that data was lost."""
         before = {name: check for name, check in self._checks if OBSERVED.id in check.counts}
-        specs = tuple(spec for spec in result.scenario.checks if spec.id in before)
-        if not specs:
+        if not any(spec.id in before for spec in result.scenario.checks):
             return
-        after = evaluate_checks(replace(result, scenario=replace(result.scenario, checks=specs)))
+        after = evaluate_only(result, before)
         changed = {
             name: check
             for name, check in after

@@ -44,7 +44,7 @@ from splitbrain.scenarios.checks.unanswered_calls import (
     received_calls,
 )
 from splitbrain.scenarios.model import Scenario
-from splitbrain.scenarios.process.class_defaults import bundled_base
+from splitbrain.scenarios.process.class_defaults import bundled_base, extends_bundled
 from splitbrain.scenarios.process.class_loading import is_bundled_protocol
 from splitbrain.scenarios.runs.caveats import Caveat
 from splitbrain.scenarios.runs.result import RunResult
@@ -77,7 +77,7 @@ Calls = list[OperationRecord]
 
 
 class _Trial(NamedTuple):
-    """What became of the calls in one longer run.
+    """The outcomes of the calls in one longer run.
 
     Attributes:
         unserved: By type, the calls that stayed unanswered, or refused where that is no service.
@@ -111,7 +111,7 @@ class Silence(Experiment):
     def owed_by(cls, run: RunResult) -> Self | None:
         """Return the experiment if a subclass has left calls unserved at nodes that are running."""
         scenario = run.scenario
-        if not (_is_checked(run) and any(map(_is_subclass, scenario.kinds.classes))):
+        if not (_is_checked(run) and any(map(extends_bundled, scenario.kinds.classes))):
             return None
         calls = [call for call in received_calls(run) if _has_control(scenario, call)]
         refused = [
@@ -236,7 +236,8 @@ class Silence(Experiment):
 
         The wait ends early once they are all served and no other call of these types is pending.
         """
-        cluster, run = simulation.cluster, simulation.result()
+        cluster = simulation.cluster
+        run = simulation.result()
         latest = {(one.node, type(one.call)): one for one in _at_running_nodes(run, self.suspects)}
         attempts: dict[tuple[NodeId, type], Calls] = {key: [] for key in latest}
         pending = [call for call in self._of_suspect_types(run) if call.outcome is None]
@@ -263,7 +264,7 @@ class Silence(Experiment):
         unanswered = [call for call in unserved if not is_answered(call)]
         calls = unanswered or unserved
         kinds = {type(call.call) for call in calls}
-        classes = [cls for cls in scenario.kinds.classes if _is_subclass(cls)]
+        classes = [cls for cls in scenario.kinds.classes if extends_bundled(cls)]
         name = classes[0].__name__ if len(classes) == 1 else "the changed protocol"
         absent = "loss or lasting faults" if self.left_out else "loss"
         evidence = (
@@ -340,10 +341,6 @@ def _untolerated_faults(run: RunResult) -> set[int]:
     else:
         is_tolerated = tolerance.tolerance_of(run) != tolerance.NONE
     return set() if is_tolerated else lasting
-
-
-def _is_subclass(cls: type) -> bool:
-    return not is_bundled_protocol(cls) and bundled_base(cls) is not None
 
 
 def _has_control(scenario: Scenario, call: OperationRecord) -> bool:

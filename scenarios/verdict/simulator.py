@@ -41,7 +41,7 @@ class Simulation(Protocol):
 
 
 class Extension(Protocol):
-    """What is done to a run from the time ``start_us`` on, which is usually its end."""
+    """The continuation of a run from the time ``start_us`` on, which is usually its end."""
 
     start_us: int
 
@@ -101,7 +101,8 @@ class Simulator(ABC):
     def close(self) -> None:
         """Close the open run, if there is one. Two runs of programs cannot be open at once."""
         if self._open is not None:
-            (simulation, result), self._open = self._open, None
+            simulation, result = self._open
+            self._open = None
             simulation.close(result)
 
     def is_open(self, run: RunResult) -> bool:

@@ -60,7 +60,8 @@ class Stranded(Experiment):
 
     def perform(self, run: RunResult, simulator: Simulator) -> Outcome:
         """Run the control, and write a sentence on each subject that succeeds in it."""
-        failing, kept = self.failing, background_faults(run)
+        failing = self.failing
+        kept = background_faults(run)
         try:
             again = simulator.run_variant(without_injections(run), run.seed, plan=kept)
         except CannotRun:

@@ -17,7 +17,8 @@ commit, that proves nothing, and a copy of the run tries each set of keys by its
 
 A single lost message rightly aborts a transaction, so the extension has no loss, and none of the
 delays or slowdowns that never end. `splitbrain.scenarios.checks.owed_transactions` decides which
-keys the other lasting faults excuse.
+keys the other lasting faults excuse. Nothing is demanded with ``service``, ``inbox``, ``bandwidth``
+or ``simpy``, after a restart with other parameters, or while a ``message`` fault is not used up.
 
 The latency alone may exceed the vote timeout, and a subclass may refuse some transactions by
 design. So there is a violation only if the same transaction commits in new clusters without faults.
@@ -182,7 +183,8 @@ class TransactionProbe(Experiment):
     def _show_violation(self, simulator: Simulator, *, is_read_wrong: bool) -> Outcome:
         """Repeat the extension in a copy that is fit to be shown, and record what it violates."""
         result = simulator.extend(self.first, self, "copy")
-        result.probe, self._is_read_wrong = self, is_read_wrong
+        result.probe = self
+        self._is_read_wrong = is_read_wrong
         if (error := self._extension.error) is not None:
             result.error = error
             result.checks = [error_as_violation(error, result.end_us)]
@@ -197,7 +199,7 @@ class TransactionProbe(Experiment):
             return Outcome("in a longer run, a transaction never commits", replacement=result)
         if (resend := self._extension.resend) is not None:
             recovers.set_result(result, findings.report_resend(result, resend, calm_us))
-            return Outcome("in a longer run, a message is resent for ever", replacement=result)
+            return Outcome("in a longer run, a message is resent without end", replacement=result)
         return Outcome("the protocol is not deterministic")  # the first run has reported that
 
     # -- the extension --------------------------------------------------------------------
@@ -209,7 +211,9 @@ class TransactionProbe(Experiment):
                 node.watch = None  # as in a bare copy, so that a campaign's coverage is the run's
         self._extension = self._try_transactions(simulation)
         later = simulation.result()
-        result.end_us, result.unstored, result.plan = later.end_us, later.unstored, later.plan
+        result.end_us = later.end_us
+        result.unstored = later.unstored
+        result.plan = later.plan
 
     def _try_transactions(self, run: Simulation) -> _Extension:
         cluster = run.cluster
@@ -325,7 +329,8 @@ class TransactionProbe(Experiment):
             _set_atomicity(self.first, result)
 
     def _record_pass(self, extension: _Extension) -> Outcome:
-        first, excused = self.first, extension.excused
+        first = self.first
+        excused = extension.excused
         caveat = Caveat("service-not-owed", excused) if excused else None
         if not extension.commits:
             return Outcome(excused or "no transaction uses a key", caveat=caveat)
@@ -339,7 +344,8 @@ class TransactionProbe(Experiment):
         return Outcome(text, caveat=caveat, is_extended=True)
 
     def _record_failed_control(self, failed: OperationRecord, simulator: Simulator) -> Outcome:
-        first, owed = self.first, OwedTransactions(self.first)
+        first = self.first
+        owed = OwedTransactions(self.first)
         attempts = owed.similar_calls(failed)
         finding = "a transaction on the same keys may abort even in a new cluster without faults"
         if departure := self._find_departure(failed.node, failed.call, simulator):

@@ -198,10 +198,10 @@ def test_overrides_of_a_changed_scenario_keep_the_change():
 def test_misspelled_protocol_is_not_also_blamed_for_being_short():
     raw = {
         "protocol": "rafft",
-        "faults": [{"at": "1s", "crash": "n1", "fro": "1s"}],
+        "faults": [{"at": "1s", "crash": "n1", "during": "1s"}],
         "checks": "auto",
     }
-    assert problems_of(raw).keys() == {"protocol", "faults[0].fro"}
+    assert problems_of(raw).keys() == {"protocol", "faults[0].during"}
 
 
 LEASES = {"reads": "lease", "clock_drift_ppm": 100}

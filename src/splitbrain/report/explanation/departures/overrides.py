@@ -10,8 +10,7 @@ from typing import Any, NamedTuple
 
 from splitbrain._compat.inspection import function_of
 from splitbrain._compat.members import names_of_member
-from splitbrain.scenarios.process.class_defaults import bundled_base
-from splitbrain.scenarios.process.class_loading import is_bundled_protocol
+from splitbrain.scenarios.process.class_defaults import bundled_base, extends_bundled
 
 
 class Method(NamedTuple):
@@ -25,7 +24,7 @@ class Method(NamedTuple):
 def is_subclass_of_bundled(cls: type) -> bool:
     """Return whether a user's class extends a bundled protocol, and not just an interface."""
     base = bundled_base(cls)
-    if base is None or is_bundled_protocol(cls):
+    if base is None or not extends_bundled(cls):
         return False
     return hasattr(base, "__splitbrain__") and not inspect.isabstract(base)
 

@@ -18,7 +18,7 @@ from splitbrain.report.explanation.departures.shadow import (
 from splitbrain.report.explanation.same_failure import Failure
 from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.check_names import CheckName
-from splitbrain.scenarios.checks.evaluation import evaluate_checks
+from splitbrain.scenarios.checks.evaluation import evaluate_checks, with_checks
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.runner import ScenarioSimulator
 from splitbrain.scenarios.verdict.conclusion import check_with
@@ -150,8 +150,7 @@ class Reruns:
 
     def _examine(self, so_far: RunResult, *, is_short: bool) -> None:
         """End a rerun that is short, or whose check has failed again: no later step undoes that."""
-        specs = tuple(one for one in so_far.scenario.checks if one.id == self._check_id)
-        so_far = replace(so_far, scenario=replace(so_far.scenario, checks=specs))
+        so_far = with_checks(so_far, [self._check_id])
         with so_far.standing_still():
             so_far.checks = evaluate_checks(so_far)
         # What a check says about the final state does not count, as this state is not final.
