@@ -85,9 +85,6 @@ def _choose(
     # A transaction's deadline counts from its start, if that is after the faults.
     first_call_us = min((item.at_us for item in draft.workload), default=0)
     start_us = max(conditions.faults_end_us, first_call_us)
-    # Where wrong clocks once ruled out every bound, a file chose its duration for its own checks.
-    has_wrong_clocks = bool(conditions.unsteady_clocks) and draft.release.widens_search
-    has_own_checks = has_wrong_clocks and bool(draft.checks)
     for guarantee in guarantees:
         if not guarantee.is_in_auto:
             if not guarantee.why_not_in_auto:
@@ -99,6 +96,8 @@ def _choose(
             # Such a file once had no bounds, and the event that a fault waits for may come late.
             due_us *= 2
         is_too_short = guarantee.bound_us and due_us >= draft.duration_us
+        # Where wrong clocks once ruled out the bound, a file chose its duration for its own checks.
+        has_own_checks = bool(draft.checks) and _had_no_bound(guarantee, draft, conditions)
         # A protocol with nothing else to check keeps the check, which then asks for a longer run.
         has_other = has_own_checks or any(not other.bound_us for other in chosen.values())
         if not why and is_too_short and has_other and not conditions.nemesis_us:
@@ -110,6 +109,15 @@ def _choose(
         if not why or (guarantee.unless and guarantee.lacks_only_bound):
             chosen[guarantee.check, guarantee.detector] = guarantee
     return list(chosen.values()), left_out
+
+
+def _had_no_bound(guarantee: Guarantee, draft: Scenario, conditions: Conditions) -> bool:
+    """Return whether these clocks allow a bound only with `Release.widens_search`."""
+    if not draft.release.widens_search:
+        return False
+    if guarantee.check == "delivered-to-all":
+        return bool(conditions.unsteady_clocks)
+    return bool(conditions.drift_ppm)  # a detector's bounds allow for an offset in either case
 
 
 def _has_bound(guarantee: Guarantee) -> bool:

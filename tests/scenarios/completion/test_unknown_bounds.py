@@ -258,3 +258,15 @@ def test_own_check_keeps_its_duration_where_drift_once_ruled_out_every_bound():
     checks = ["auto", {"strong-completeness": {"bound": "3500ms"}}]
     assert run("heartbeat", checks=checks, release="1.0", **sections).passed
     assert run("heartbeat", checks=checks, **sections).passed
+
+
+@pytest.mark.parametrize(("protocol", "verdict"), [("heartbeat", "unknown"), ("gossip", "ok")])
+def test_offset_excuses_a_short_run_only_if_it_once_ruled_out_the_bound(protocol, verdict):
+    sections = {"clocks": {"n1": {"offset": "10ms"}}, "faults": [CRASH], "duration": "6s"}
+    checks = ["auto", {"always": {"that": knows_its_id}}]
+    assert run(protocol, checks=checks, release="1.0", **sections).verdict == verdict
+    assert run(protocol, checks=checks, **sections).verdict == verdict
+
+
+def knows_its_id(state):
+    return all(process.me == node for node, process in state.items())
