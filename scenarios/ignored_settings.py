@@ -134,8 +134,20 @@ def _loss_until(scenario: Scenario) -> Iterator[str]:
         yield "`loss_until` has no effect, because no link has a `loss` or a `burst`; add one"
 
 
+def _lost_its_generated_faults(scenario: Scenario) -> bool:
+    """Return whether ``nemesis: auto`` seems to have written a file, and no fault of it is left.
+
+    A property-based test may remove all of them. Its example keeps the ``time_scale``, and has an
+    empty ``faults`` or, if the scenario has required faults and a ``draw``, an empty ``drawn``.
+    """
+    is_example = scenario.raw.get("faults") == [] or scenario.raw.get("drawn") == {}
+    return is_example and scenario.time_scale_us is not None
+
+
 def _auto_settings(scenario: Scenario) -> Iterator[str]:
     if scenario.from_auto_nemesis or scenario.has_generated_faults:
+        return
+    if _lost_its_generated_faults(scenario):
         return
     if "nemesis" in scenario.drawn:  # the settings are there for the seeds that draw `auto`
         return
