@@ -32,6 +32,11 @@ _NOT_COMPARED = (
     "every server to apply committed commands to `machine`. If that field is not the state "
     "machine, declare @sb.contract(machine=None)"
 )
+_APPLIED_BY_ONE = (
+    "no two servers' state machines were compared after a command had changed them: one server "
+    "applied it, but faults or the end of the run may have kept the others from doing so. "
+    "Otherwise, expected every server to apply committed commands to `machine`"
+)
 _DECLARE_INDEX = (
     "Name the integer field that counts the applied entries with @sb.contract(last_applied=…), or "
     "declare @sb.contract(machine=None) if `machine` is not the state machine"
@@ -102,10 +107,13 @@ class MachineRecord(dict[int, Applied]):
     ) -> Obligation:
         """Count the comparisons as instances of ``rule``, and return it as it was recorded."""
         if self._is_comparison_due(servers, history):
-            unindexed = (
-                f"no two servers were compared with changed state machines. {_DECLARE_INDEX}"
-            )
-            rule = rule._replace(if_none=unindexed if self._unindexed else _NOT_COMPARED)
+            if self._unindexed:
+                why = f"no two servers were compared with changed state machines. {_DECLARE_INDEX}"
+            elif self._has_changed:
+                why = _APPLIED_BY_ONE
+            else:
+                why = _NOT_COMPARED
+            rule = rule._replace(if_none=why)
         evidence.count(rule, self.compared)
         # Servers may apply committed entries late, so a difference proves nothing. It is least
         # likely to be a delay at the last commit index that both have had.

@@ -318,11 +318,14 @@ def test_state_machines_that_discard_a_write_are_unknown(cls, script) -> None:
     assert check_log(cls, script).verdict == "ok"  # nothing was written
     found = check_log(cls, script, workload=[{"at": "1ms", "node": "n1", "invoke": "Store"}])
     assert (found.verdict, found.rule) == ("unknown", EQUAL_STATES)
+    assert "machine=None" in found.why
 
 
 def test_state_machine_that_only_the_leader_updates_is_unknown() -> None:
     found = check_log(Raft, [*elect("a"), apply("n1", 1, "a")])
     assert (found.verdict, found.rule) == ("unknown", EQUAL_STATES)
+    assert "faults or the end of the run" in found.why
+    assert "machine=None" not in found.why
 
 
 @pytest.mark.parametrize(
