@@ -44,6 +44,11 @@ def step_invariant(method: F) -> F:
     the middle of a rule, so it must not advance the cluster, or rely on variables that the rule has
     yet to update. Like ``@invariant()``, it waits for all ``@initialize()`` rules and respects
     ``@precondition``.
+
+    It also applies in a plain test that calls the rules itself, such as the pasted steps of a
+    failure. A `ScenarioMachine` then evaluates it after every simulator step outside the
+    ``@initialize()`` rules, after a crash, and in ``teardown``. A `ClusterMachine` evaluates it
+    after every simulator step from the start.
     """
 
     @wraps(method)
@@ -82,14 +87,14 @@ class MachineBase(RuleBasedStateMachine):
     """A state machine that evaluates its step invariants on the nodes of ``cluster``.
 
     If a caller runs the rules by hand, nothing says when the ``@initialize()`` rules are over. The
-    step invariants then apply from the start, or with ``awaits_first_call`` once one is called, as
-    it is in the steps that Hypothesis prints.
+    step invariants then apply from the start, or with ``awaits_initializers`` once
+    `_is_past_initializers` is true.
     """
 
     cluster: Cluster
     _has_checks = False  # whether checks, and not only the machine's own code, decide the test
 
-    def __init__(self, *, awaits_first_call: bool = False) -> None:
+    def __init__(self, *, awaits_initializers: bool = False) -> None:
         super().__init__()
         stop_tracing()
         track_saved_examples()
@@ -101,7 +106,7 @@ class MachineBase(RuleBasedStateMachine):
         # invariants apply, and "conclusive" once something that can fail has been evaluated.
         self.__observed = self.__conclusive = False
         is_by_hand = not currently_in_test_context()
-        self.__initialized = is_by_hand and not awaits_first_call
+        self.__initialized = is_by_hand and not awaits_initializers
         self._example_tally = Tally() if is_by_hand else current_tally(type(self).__qualname__)
         self._example_tally.add(
             f"cannot tell whether {type(self).__name__} evaluated an invariant; this version of "
@@ -159,6 +164,14 @@ class MachineBase(RuleBasedStateMachine):
 
     def __check_after_step(self, node: object) -> None:
         self.__steps += 1
+        self._evaluate_step_invariants()
+
+    def _is_past_initializers(self) -> bool:
+        """Return whether a caller that runs the rules by hand has finished the initializers."""
+        return False
+
+    def _evaluate_step_invariants(self) -> None:
+        self.__initialized = self.__initialized or self._is_past_initializers()
         if not self.__initialized:
             return
         for name, method in _step_invariants(type(self)).items():

@@ -12,6 +12,7 @@ from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
 from splitbrain.protocols.detectors.timeouts import FixedTimeout
 from splitbrain.protocols.dissemination.rumor import Publish, RumorMongering
 from splitbrain.protocols.machines.kv import Get, Put
+from splitbrain.protocols.values import Map
 from splitbrain.testing import ClusterMachine, ScenarioMachine, step_invariant
 
 NODES = st.sampled_from(["n1", "n2", "n3"])
@@ -117,6 +118,14 @@ class LosesInterestAtOnce(RumorMongering):
     def learn_rumor(self, ctx, rumor):
         super().learn_rumor(ctx, rumor)
         self.hot = self.hot.delete(rumor)
+
+
+class Amnesiac(RumorMongering):
+    """The guide's gossip node that loses its rumors when it restarts."""
+
+    def on_start(self, ctx):
+        self.known = self.hot = Map()
+        super().on_start(ctx)
 
 
 class WaitsForAll(RaftServer):

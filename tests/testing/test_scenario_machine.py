@@ -16,11 +16,13 @@ from splitbrain._runtime.example_tally import OPEN, Tally
 from splitbrain.cli import main
 from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.protocols.machines.kv import KeyValueStore, Put
-from splitbrain.testing import ClusterMachine, check, run, step_invariant
+from splitbrain.sim.validation import FieldError
+from splitbrain.testing import ClusterMachine, check, run, scenarios, step_invariant
 from splitbrain.testing.session import SESSIONS, Session
 from splitbrain.testing.tracebacks import prepare_for_report
 from tests.testing.model_machines import (
     SEARCH,
+    Amnesiac,
     Commit,
     Gossip,
     Heartbeat,
@@ -75,7 +77,7 @@ def steps_in(report):
 
 def rerun(report):
     """Run the command with which a report ends."""
-    words = shlex.split(report.splitlines()[-1].removeprefix("to run it again: "))
+    words = shlex.split(report.splitlines()[-1].partition(": ")[2])
     arguments = words[words.index("splitbrain") + 1 :]
     out = SESSIONS[-1].artifacts / "rerun"
     return CliRunner().invoke(main, [*arguments, "--out", str(out)])
@@ -109,6 +111,7 @@ def test_a_bug_is_reported_with_few_steps_that_fail_again(machine, keys, violate
     assert steps.count("\nstate.") <= 10
     pasted = report_of(lambda: exec(steps, {machine.__name__: buggy}))
     assert pasted.splitlines()[0] == report.splitlines()[0]
+    assert pasted.splitlines()[-1].startswith("to run it again: ")
     assert rerun(report).exit_code == 1
 
 
@@ -119,7 +122,9 @@ def test_a_subclass_that_stalls_during_a_lasting_crash_is_shown_its_departure():
     assert machine.call("c1", Put("x", 1)).kind == "info"
     report = report_of(machine.teardown)
     assert "bundled: commit_index 0 → 1" in report
-    assert report == report_of(lambda: check(machine.written_scenario()))
+    explanation, _, _ = report.rpartition("\n")
+    assert explanation == report_of(lambda: check(machine.written_scenario()))
+    assert rerun(report).exit_code == 1
 
 
 def test_a_failed_model_is_explained_by_the_check_that_its_steps_violate():
@@ -165,7 +170,72 @@ def test_a_false_invariant_is_explained_and_ends_with_the_command():
     assert rerun(report).exit_code in (0, 4)  # the protocol violates no check
     pasted = report_of(lambda: exec(steps_in(report), {"Calm": Calm}))
     assert re.search(r"> +[0-9.]+s +n1 +timer Expire", pasted)
-    assert pasted.splitlines()[-1].startswith("to run it again")
+    assert pasted.splitlines()[-1].startswith("to run it again (without your assertions): ")
+
+
+def test_a_step_invariant_applies_to_plain_steps_but_not_to_their_initializers():
+    machine = Calm()
+    machine.start(seed=0)
+    machine.create_model()  # it lets time pass before it sets `expected`
+    machine.pass_time(2000)
+    machine.isolate("n2")
+    assert "n1_suspects_nobody" in report_of(lambda: machine.pass_time(5000))
+
+
+class RemembersRumors(Gossip):
+    @initialize()
+    def learn_nothing(self):
+        self.learned = set()
+
+    @step_invariant
+    def n1_forgets_nothing(self):
+        known = set(self.cluster.nodes["n1"].process.known)
+        assert self.learned <= known
+        self.learned = known
+
+
+def test_plain_steps_find_that_a_restarted_node_forgets_its_rumors():
+    def restart_n1(protocol):
+        machine = with_keys(RemembersRumors, protocol=protocol)()
+        machine.start(seed=0)
+        machine.publish_nothing()
+        machine.learn_nothing()
+        machine.publish("n1", "a")
+        machine.pass_time(5000)
+        machine.crash("n1")
+        machine.recover("n1")
+        machine.teardown()
+
+    restart_n1("gossip")
+    with pytest.raises(AssertionError) as failure:
+        restart_n1(Amnesiac)
+    assert failure.traceback[-1].name == "n1_forgets_nothing"
+
+
+def test_plain_steps_evaluate_a_step_invariant_after_a_crash_and_in_teardown():
+    class AllUp(Heartbeat):
+        expected = 3
+
+        @step_invariant
+        def all_are_up(self):
+            assert sum(node.up for node in self.cluster.nodes.values()) == self.expected
+
+    machine = AllUp()
+    machine.start(seed=0)
+    assert "all_are_up" in report_of(lambda: machine.crash("n1"))
+    machine = AllUp()
+    machine.start(seed=0)
+    machine.expected = 4
+    assert "all_are_up" in report_of(machine.teardown)
+
+
+def test_a_base_fault_that_repeats_needs_an_end():
+    pause = {"at": "1s", "every": "1s", "for": "100ms", "pause": "n1"}
+    for end in ({"repeat": 2}, {"times": 2}, {"until": "3s"}):
+        assert len(with_keys(Heartbeat, faults=[{**pause, **end}])().nodes) == 3
+    report = report_of(with_keys(Heartbeat, faults=[pause]), FieldError)
+    assert "a series that ends" in report
+    assert "could not be explained" not in report
 
 
 def test_each_example_has_its_own_seed_unless_the_scenario_has_one():
@@ -316,6 +386,20 @@ def test_an_own_assertion_under_given_ends_with_the_command_of_its_run(simulate)
     assert "this example made 2 runs, and the command repeats the last" in report
     assert report.endswith("--seed 5")
     assert rerun(report).exit_code == 0
+
+
+def test_the_command_of_an_example_without_faults_has_no_warning():
+    @settings(SEARCH, max_examples=1)
+    @given(scenarios("fuzz-2pc"))
+    def test(scenario):
+        run({**scenario, "faults": []})
+        raise AssertionError
+
+    report = report_of(test)
+    assert report.splitlines()[-1].startswith("to run it again (without your assertions): ")
+    output = rerun(report).output
+    assert "HOLDS" in output
+    assert "has no effect" not in output
 
 
 def test_a_cluster_machine_that_sends_raft_a_command_is_pointed_to_the_clients():

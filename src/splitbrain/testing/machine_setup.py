@@ -10,6 +10,7 @@ from splitbrain.scenarios.auto.pilot import SCALES_PER_RUN, run_pilot
 from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.process.profiles import profile_of_kinds
 from splitbrain.scenarios.reading.faults import FaultContext
+from splitbrain.sim.faults.repetition import repetition_keys
 from splitbrain.sim.validation import FieldError
 from splitbrain.testing.local_code import load
 
@@ -73,7 +74,19 @@ def _validated(given: object) -> Mapping[str, Any]:
         if given.get(key) is not None:
             hint = f"remove this key; {why}"
             raise FieldError(given[key], f"no `{key}`", path=("scenario", key), hint=hint)
+    faults = given.get("faults")
+    for index, fault in enumerate(faults if isinstance(faults, list | tuple) else ()):
+        if isinstance(fault, Mapping) and _repeats_without_end(fault):
+            allowed = "a series that ends, since a machine's run has no `duration`"
+            path = ("scenario", "faults", index, "every")
+            raise FieldError(fault["every"], allowed, path=path, hint="add 'repeat' or 'until'")
     return given
+
+
+def _repeats_without_end(fault: Mapping[str, Any]) -> bool:
+    keys = repetition_keys("message" if "message" in fault else "")
+    limits = [fault.get(key) for key in (*keys, "until") if key != "every"]
+    return "every" in fault and all(limit in (None, "all") for limit in limits)
 
 
 def _measure_time_scale_us(raw: Mapping[str, Any]) -> int:

@@ -9,6 +9,7 @@ from hashlib import sha256
 from pathlib import Path
 
 from splitbrain._runtime import shell
+from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.run_directory import SCENARIO
@@ -76,6 +77,9 @@ def _command_text(result: RunResult) -> str:
             f"the scenario cannot be saved as a file, because {', '.join(names)} cannot be "
             "imported by name; use a def or class at the top level of a module"
         )
+    purpose = "to run it again"
+    if not failures(result):  # only the test's own code failed, so the command will not
+        purpose += " (without your assertions)"
     text = yaml_text(dict(result.scenario.raw))
     if SESSIONS and not is_verbose():
         folder = SESSIONS[-1].artifacts / f"drawn-{sha256(text.encode()).hexdigest()[:8]}"
@@ -86,6 +90,6 @@ def _command_text(result: RunResult) -> str:
             again = shell.with_trust(shell.join(words))
             if paths := import_paths(result.scenario.raw, Path()):
                 again = shell.with_variable("PYTHONPATH", os.pathsep.join(paths), again)
-            return f"to run it again: {again}"
+            return f"{purpose}: {again}"
     again = shell.with_trust(f"splitbrain run drawn.yaml --seed {result.seed}")
-    return f"to run it again, save this as drawn.yaml: {again}\n\n{text}"
+    return f"{purpose}, save this as drawn.yaml: {again}\n\n{text}"

@@ -6,6 +6,7 @@ import sys
 from collections.abc import Callable, Mapping
 from contextlib import closing, suppress
 from functools import cache, partial
+from traceback import walk_stack
 from typing import Any, ClassVar, Literal
 
 from hypothesis import reject
@@ -75,8 +76,9 @@ class ScenarioMachine(MachineBase):
     if a check had nothing to examine in any example, as when no rule submits an operation.
 
     A failure is reported with its steps, which you can paste into a test, and with the command that
-    repeats its run. The scenario has only what the methods below did, so do not change ``cluster``
-    in any other way.
+    repeats its run without your assertions. In pasted steps, a `step_invariant` applies even if you
+    delete the lines that call it, but an ``@invariant()`` runs only where it is called. The
+    scenario has only what the methods below did, so do not change ``cluster`` in any other way.
 
     Attributes:
         scenario: The keys of a scenario, such as ``{"protocol": "raft", "nodes": 3}``, without
@@ -91,21 +93,23 @@ class ScenarioMachine(MachineBase):
     """
 
     scenario: ClassVar[Mapping[str, Any]]
+    _has_started = False
+    _is_being_checked = False  # if so, `check` explains a failure
 
     def __init__(self) -> None:
-        super().__init__(awaits_first_call=True)
+        super().__init__(awaits_initializers=True)
         with outside_deadline():
             self.__setup = _setup_of(self)
         self.nodes: list[NodeId] = list(self.__setup.live.nodes)
         self.time_scale_us = self.__setup.time_scale_us
         self._crashes: dict[NodeId, OpenFault] = {}
         self._partitions: dict[NodeId, OpenFault] = {}
-        self._has_unexplained_steps = False  # true from the start until `check` takes over
         self.__started: ScriptedRun | None = None
         self.__outer_error = sys.exception()  # the caller may be in an `except` block
         self.__is_run_by_hypothesis = False  # rather than by hand, as pasted steps are
         self.__may_check = False  # whether the example is ending normally, and has no verdict yet
         self.__violation: Exception | None = None
+        self.__initializers = internals.initializer_codes(self)
         internals.initialize_first(self, "start")
         internals.keep_rule_enabled(self, "pass_time")
         internals.shrink_by_steps(ddmin, _MAX_SHRINKING_RUNS)
@@ -126,6 +130,20 @@ class ScenarioMachine(MachineBase):
         if self.__started is not None:
             super().check_invariants(*args, **kwargs)
 
+    def _is_past_initializers(self) -> bool:
+        # Pasted steps begin with the initializers, so any other step comes after all of them.
+        if self.__is_run_by_hypothesis:
+            return False
+        callers = walk_stack(sys._getframe())
+        return not any(frame.f_code in self.__initializers for frame, _ in callers)
+
+    def __check_invariants_if_by_hand(self) -> None:
+        """Evaluate the step invariants where no simulator step does, and Hypothesis is absent."""
+        __tracebackhide__ = True
+        if not self.__is_run_by_hypothesis:
+            self._evaluate_step_invariants()
+            self._raise_invariant_failure()
+
     @initialize(seed=_seeds())
     def start(self, seed: int) -> None:
         """Boot the cluster with this seed. If the scenario has ``seeds``, the first one is used."""
@@ -133,7 +151,7 @@ class ScenarioMachine(MachineBase):
             seed = self.__setup.live.seeds[0]
         self.__started = ScriptedRun(self.__setup, seed)
         self.cluster = self.__started.cluster
-        self._has_unexplained_steps = True
+        self._has_started = True
         repeat_if_test_fails(self._written_run)
         self.cluster.start()
         self._watch_new_nodes()
@@ -187,6 +205,7 @@ class ScenarioMachine(MachineBase):
         """Crash a node, unless the machine has already crashed it."""
         if node not in self._crashes:
             self._crashes[node] = self.__run.start_fault({"crash": node})
+            self.__check_invariants_if_by_hand()
 
     @precondition(lambda self: self._crashes)
     @rule(node=_CRASHED)
@@ -226,6 +245,7 @@ class ScenarioMachine(MachineBase):
         __tracebackhide__ = True
         if self.__may_check:
             self.__may_check = False
+            self.__check_invariants_if_by_hand()
             self.heal()
             self._raise_invariant_failure()
             self.__check_scenario()
@@ -263,13 +283,13 @@ class ScenarioMachine(MachineBase):
             return  # Hypothesis is shrinking that failure, and this one would be a second report
         tally = self._example_tally
         tally.examples -= 1  # it is about to be counted again, with its verdict
-        self._has_unexplained_steps = False
+        self._is_being_checked = True
         try:
             assert_and_count(self.written_scenario(), None, None, tally, "snapshot")
         except Exception as error:
             self.__violation = error
             raise
-        self._has_unexplained_steps = True  # an override may still assert something
+        self._is_being_checked = False  # an override may still assert something
         # An invariant makes an example conclusive, but proves nothing about an idle protocol.
         tally.has_load |= not self.__run.is_idle
         if tally.has_load:

@@ -6,6 +6,7 @@ import ast
 import inspect
 import linecache
 from collections.abc import Sequence
+from functools import cache
 from traceback import extract_tb
 from types import FrameType
 
@@ -68,16 +69,19 @@ def _suggest_clients(cluster: Cluster, error: RunError) -> None:
 
 
 def _explain_written_run(machine: ScenarioMachine, error: BaseException, frame: FrameType) -> None:
-    """Explain a failed step. A check that its scenario violates knows more about the cause."""
-    if not machine._has_unexplained_steps:
+    """Add the explanation and the command for a machine's run, unless its failure has them."""
+    if not machine._has_started:
         return
-    run = machine._written_run()
-    if failures(run):
-        error.add_note(f"\nThe scenario of these steps violates {explained_violation(run)}")
-    else:
-        error.add_note(_steps_to_failure(error, frame))
-    if not any(isinstance(note, RepeatNote) for note in error.__notes__):  # the steps were pasted
-        error.add_note(how_to_repeat(run))
+    written_run = cache(machine._written_run)
+    if not machine._is_being_checked:
+        # A check that the scenario violates knows more about the cause than the failed step does.
+        if failures(run := written_run()):
+            error.add_note(f"\nThe scenario of these steps violates {explained_violation(run)}")
+        else:
+            error.add_note(_steps_to_failure(error, frame))
+    notes = getattr(error, "__notes__", ())
+    if not any(isinstance(note, RepeatNote) for note in notes):  # the steps were pasted
+        error.add_note(how_to_repeat(written_run()))
 
 
 def _steps_to_failure(error: BaseException, frame: FrameType) -> str:
