@@ -188,7 +188,7 @@ def _see_accuracy(records: Sequence[PairRecord], run: RunResult, p: Parameters) 
     result = detectors.check_eventual_strong_accuracy(records, from_us, 0)
     changes = (change for record in records for change in record.suspicion_changes())
     if isinstance(result, Ok) and not any(change.suspected for change in changes):
-        why = "no node was ever suspected; let a node crash"
+        why = "no node was ever suspected; let a node crash for good"
         return Evidence().lacks(EVENTUAL_STRONG_ACCURACY, why)
     return result
 
