@@ -29,7 +29,8 @@ def with_activity_advice(run: RunResult, result: Result) -> Result:
 
 def _on_pinned_clients(run: RunResult) -> str:
     """Explain that nothing succeeded because Raft's leader is a server that no client asks."""
-    scenario, nodes = run.scenario, run.cluster.nodes
+    scenario = run.scenario
+    nodes = run.cluster.nodes
     traffic = scenario.traffic
     if not (isinstance(traffic, Traffic) and traffic.pinned and is_raft(scenario)):
         return ""

@@ -1,4 +1,4 @@
-"""Counts the messages that rumors cost: those that carry each, and all until they have spread."""
+"""Counts the messages that carry each rumor, and all that are sent while the rumors spread."""
 
 from __future__ import annotations
 

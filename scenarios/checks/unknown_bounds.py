@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from splitbrain.protocols.contract import field_of, kind_of
 from splitbrain.scenarios.checks.checker_inputs import down_times, rumor_arrivals
-from splitbrain.scenarios.checks.deadlines import stable_from
+from splitbrain.scenarios.checks.deadlines import NamedResults, stable_from
 from splitbrain.scenarios.checks.definition import Checker, Parameters
 from splitbrain.scenarios.checks.failure_detectors import per_detector
 from splitbrain.scenarios.checks.leadership import check_eventual_leader
@@ -32,8 +32,6 @@ from splitbrain.sim.units import format_duration
 if TYPE_CHECKING:
     from splitbrain.scenarios.model import CheckSpec
     from splitbrain.scenarios.runs.result import RunResult
-
-NamedResults = list[tuple[str, Result]]
 
 SEEN = Obligation("seen-to-hold", "guarantees without a time bound")
 _FINAL_SHARE = 4  # a state must last for the last quarter of the time since the faults

@@ -14,9 +14,10 @@ which stops the command with exit code 2.
 
 An override pins a drawn setting, and each seed still draws the same values for the others. If the
 setting is part of a ``one_of``, seeds choose among the alternatives that agree with the override.
+If none agrees, they choose among all, and the override replaces that one setting.
+
 ``draw.NAME=off`` gives every seed an entry's first alternative. ``draw.NAME=null`` removes the
 entry instead, so its settings keep the values that the rest of the file gives them.
-If none agrees, they choose among all, and the override replaces that one setting.
 
 The bundled ``fuzz-*`` scenarios also have `aimed_cases`, and their values are `dealt`.
 """

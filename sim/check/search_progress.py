@@ -40,7 +40,8 @@ def announcing_search(subject: str, option_for: Callable[[int], str]) -> Iterato
 
     def describe(is_stepping: bool) -> str:
         nonlocal has_advised
-        steps, limit = search_progress.steps, search_progress.limit
+        steps = search_progress.steps
+        limit = search_progress.limit
         waited = f"after {monotonic() - began_s:.0f} s"
         if not limit:
             return f"{subject}: still checking the history {waited}"
@@ -52,7 +53,8 @@ def announcing_search(subject: str, option_for: Callable[[int], str]) -> Iterato
         has_advised = True
         return f"{line}; to give up sooner, pass `{option_for(lower)}`"
 
-    search_progress.steps = search_progress.limit = 0
+    search_progress.steps = 0
+    search_progress.limit = 0
     slow_run_notice.runs.append(describe)
     try:
         yield

@@ -247,8 +247,7 @@ def _example_lines(
             continue
         words = ["splitbrain", "run", name, "--seed", str(row["seed"])]
         varied = [format_assignment(path, value) for path, value in row["settings"].items()]
-        for change in (*changes, *varied):
-            words += ["--set", change]
+        words += shell.set_options([*changes, *varied])
         yield f"first {verdict} run: {row['why']}"
         yield f"  repeat it: {shell.with_trust(shell.join(words))}"
 

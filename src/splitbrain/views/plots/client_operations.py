@@ -180,7 +180,8 @@ def _latency_series(run: RunView) -> list[_Series]:
     slow_types = _slow_types(by_outcome.get("ok", ()))
     series = []
     for kind, (colour, marker) in _OUTCOME_STYLES.items():
-        own, name = by_outcome.get(kind, []), OUTCOME_NAMES[kind]
+        own = by_outcome.get(kind, [])
+        name = OUTCOME_NAMES[kind]
         if kind != "ok" or not slow_types:
             series.append(_Series(name, own, colour, marker))
             continue

@@ -262,7 +262,8 @@ def _visible_waits(run: RunView, nodes: Sequence[str]) -> list[_Wait]:
     waits = []
     for name, _, doubts in _transactions(run):
         for doubt in doubts:
-            from_us, until_us = doubt.start.at_us, doubt.until_us
+            from_us = doubt.start.at_us
+            until_us = doubt.until_us
             length_us = None if until_us is None else until_us - from_us
             for span in clip_spans(spans_until([(from_us, until_us)], run.end_us), run.span):
                 if doubt.start.node in nodes:
@@ -407,7 +408,8 @@ def _label_transactions(
     first = [one for one in ordered if wait is not None and one.name == wait.transaction]
 
     def write(transaction: TransactionOutcome, text: str) -> bool:
-        node, outcome_us = transaction.coordinator, transaction.outcome_us
+        node = transaction.coordinator
+        outcome_us = transaction.outcome_us
         width = len(text) * char_us
         # A label that moved would stand over another transaction. It ends at its own if the edge,
         # or the label of a violation, leaves no room to the right.

@@ -249,7 +249,8 @@ def _draw_many(axes: Axes, run: RunView, census: _Census, rumors: Sequence[Named
     grid = [span * i // 200 for i in range(201)]
     means = [0.0] * len(grid)
     for rumor in rumors:
-        start, informed = rumor.arrivals[0].at_us, census.informed(rumor)
+        start = rumor.arrivals[0].at_us
+        informed = census.informed(rumor)
         times, shares = census.curve(informed, (start, min(start + span, run.end_us)), start)
         axes.plot(times, shares, drawstyle="steps-post", color=COLOURS[4], linewidth=0.5, alpha=0.6)
         for index, delay_us in enumerate(grid):

@@ -66,8 +66,10 @@ def x_positions(values: Sequence[Any]) -> tuple[list[float], str]:
     if min(numbers) > 0 and not _have_room_for_labels(numbers):
         logarithms = [math.log(number) for number in numbers]
         if _smallest_gap(logarithms) > _smallest_gap(numbers):
-            numbers, scale = logarithms, LOG_SCALE
-    low, width = min(numbers), max(numbers) - min(numbers)
+            numbers = logarithms
+            scale = LOG_SCALE
+    low = min(numbers)
+    width = max(numbers) - low
     return [(len(values) - 1) * (x - low) / width for x in numbers], scale
 
 

@@ -327,7 +327,8 @@ def _separate_tick_labels(axes: Axes) -> None:
         axes.set_xticks(axes.get_xticks(), texts)
     if not _tick_labels_overlap(axes):
         return
-    ticks, texts = list(axes.get_xticks()), [label.get_text() for label in axes.get_xticklabels()]
+    ticks = list(axes.get_xticks())
+    texts = [label.get_text() for label in axes.get_xticklabels()]
     min_gap = (len(ticks) - 1) / max(MAX_LABELS, len(ticks))
     labelled_at = -math.inf
     for index in sorted(range(len(ticks)), key=ticks.__getitem__):
