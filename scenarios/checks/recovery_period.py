@@ -349,15 +349,19 @@ class Recovery:
 
     def _advice(self, run: RunResult) -> str:
         """Say what shows that service was possible, and how to demand less."""
+        longer = format_duration(5 * self.bound_us)
+        more_time = f"To allow more time, pass `--set checks.recovers.bound={longer}`"
         if self.core is not None and tolerance.has_control(run.scenario):
+            evidence = "The bundled Raft serves in this scenario."
+            if not tolerance.has_lasting_faults(run):  # service is owed whatever it tolerates
+                return f"{evidence} {more_time}; to skip the check, pass {SWITCH_OFF}"
             return (
-                "The bundled Raft serves in this scenario. If your design needs more than a "
-                f"majority, as with flexible quorums, pass {TOLERATE_NONE}"
+                f"{evidence} If your design needs more than a majority, as with flexible quorums, "
+                f"pass {TOLERATE_NONE}"
             )
         control = describe_control(self.faults_of_control(run))
         evidence = f"{control[0].upper()}{control[1:]}, such operations succeed."
-        longer = format_duration(5 * self.bound_us)
-        advice = f"{evidence} To allow more time, pass `--set checks.recovers.bound={longer}`"
+        advice = f"{evidence} {more_time}"
         if self.core is not None and tolerance.has_lasting_faults(run):
             return (
                 f"{advice}. If the system need not serve under these faults, pass {TOLERATE_NONE}"
