@@ -6,7 +6,7 @@ It reads the records of a run, and not its plan, so it covers roles, random targ
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from itertools import combinations
+from itertools import combinations, pairwise
 from typing import TYPE_CHECKING, NamedTuple
 
 from splitbrain.protocols.values import NodeId
@@ -16,8 +16,10 @@ from splitbrain.sim.faults.records import FaultRecord
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
+    from splitbrain.sim.cluster import Cluster
 
 _MAX_CANDIDATES = 1000  # finding a clique is NP-hard, so the search for a majority gives up
+RELAY = "nodes relay messages with `mode: hops`, as in `topology: {ring: {}, mode: hops}`"
 
 
 def can_last(fault: f.Fault) -> bool:
@@ -89,6 +91,16 @@ class Damage(NamedTuple):
     def are_linked(self, a: NodeId, b: NodeId) -> bool:
         """Return whether two nodes can talk in both directions."""
         return self.reaches(a, b) and self.reaches(b, a)
+
+    def has_route(self, cluster: Cluster, src: NodeId, dst: NodeId) -> bool:
+        """Return whether the topology has a route on which no relay is down and no link is cut."""
+        path = cluster.network.topology.path(src, dst)
+        if path is None:
+            return False
+        for relay in path[1:-1]:  # a paused node still relays
+            if not cluster.nodes[relay].up or relay in self.unsteady:
+                return False
+        return not any(self.is_cut(here, there) for here, there in pairwise(path))
 
     def majorities(
         self, nodes: Sequence[NodeId], voter_sets: Sequence[Sequence[NodeId]] = ()

@@ -9,17 +9,17 @@ and a key that stays locked because its shard is in doubt and cannot reach the c
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from itertools import pairwise
 from typing import Any, NamedTuple
 
 from splitbrain.protocols.commit.transactions import Transact, shard_of
 from splitbrain.protocols.values import Map, NodeId
-from splitbrain.scenarios.checks.connectivity import Damage, lasting_records
+from splitbrain.scenarios.checks.connectivity import RELAY, Damage, lasting_records
 from splitbrain.scenarios.runs.fault_entries import name_fault
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.cluster import Cluster, OperationRecord
 from splitbrain.sim.faults.faults import Restart
 from splitbrain.sim.node_lists import format_nodes
+from splitbrain.sim.topology.topology import GraphTopology
 
 
 def decision_timeouts_us(process: Any) -> int:
@@ -83,6 +83,7 @@ class OwedTransactions:
         self._damage = Damage.at(run, run.end_us, lasting_records(run))
         self._last_written: dict[str, Any] = {}
         self._out_of_reach: set[NodeId] = set()  # the nodes that some transaction needed
+        self._unlinked: set[NodeId] = set()  # the same, if they only lack a link to its coordinator
         self._blocked: set[NodeId] = set()
         demands: list[Demand] = []
         for record in run.history:
@@ -119,7 +120,12 @@ class OwedTransactions:
         if not self._is_running(shard):
             self._out_of_reach.add(shard)
             return None
-        self._out_of_reach.add(shard if self._is_running(original) else original)
+        if not self._is_running(original):
+            self._out_of_reach.add(original)
+        elif self._lack_link(original, shard):
+            self._unlinked.add(shard)
+        else:
+            self._out_of_reach.add(shard)
         return shard
 
     def _shard_of(self, key: str, coordinator: NodeId) -> NodeId:
@@ -130,18 +136,17 @@ class OwedTransactions:
         return node not in self._damage.stopped and node not in self._damage.unsteady
 
     def _are_linked(self, a: NodeId, b: NodeId) -> bool:
-        are_running = self._is_running(a) and self._is_running(b)
-        return are_running and self._has_route(a, b) and self._has_route(b, a)
-
-    def _has_route(self, src: NodeId, dst: NodeId) -> bool:
-        """Return whether the topology has a route on which no relay is down and no link is cut."""
-        path = self._cluster.network.topology.path(src, dst)
-        if path is None:
+        if not (self._is_running(a) and self._is_running(b)):
             return False
-        for relay in path[1:-1]:  # a paused node still relays
-            if not self._cluster.nodes[relay].up or relay in self._damage.unsteady:
-                return False
-        return not any(self._damage.is_cut(here, there) for here, there in pairwise(path))
+        has_route = self._damage.has_route
+        return has_route(self._cluster, a, b) and has_route(self._cluster, b, a)
+
+    def _lack_link(self, a: NodeId, b: NodeId) -> bool:
+        """Return whether the topology keeps two nodes apart because it does not relay."""
+        topology = self._cluster.network.topology
+        if not isinstance(topology, GraphTopology) or topology.mode != "links":
+            return False
+        return topology.link(a, b) is None or topology.link(b, a) is None
 
     def transaction_for(self, demand: Demand) -> Transact | None:
         """Return a transaction on the keys that are not blocked now, or None if all are.
@@ -193,12 +198,17 @@ class OwedTransactions:
 
     def describe_excused(self) -> str:
         """Say which transactions need not commit, or return "" if all must."""
-        if not self._out_of_reach:
+        needs = []
+        if self._out_of_reach:
+            verb = "stays" if len(self._out_of_reach) == 1 else "stay"
+            needs.append(
+                f"{format_nodes(self._out_of_reach)}, which {verb} down, paused or cut off"
+            )
+        if self._unlinked:
+            nodes = format_nodes(self._unlinked)
+            needs.append(f"{nodes}, to which its coordinator has no link ({RELAY})")
+        if not needs:
             return ""
-        nodes = format_nodes(self._out_of_reach)
-        verb = "stays" if len(self._out_of_reach) == 1 else "stay"
-        text = f"no service is owed to a transaction that needs {nodes}"
-        text += f", which {verb} down, paused or cut off"
         if self._blocked:
-            text += f", or a key that is locked in doubt at {format_nodes(self._blocked)}"
-        return text
+            needs.append(f"a key that is locked in doubt at {format_nodes(self._blocked)}")
+        return f"no service is owed to a transaction that needs {', or '.join(needs)}"

@@ -6,7 +6,7 @@ The subclass is violated only if it misses that bound in every seed, whereas the
 a quarter of it in every seed. The longer run then replaces the original, and since its bound is an
 ordinary one, it can be explained, replayed and shrunk like any other.
 
-In every other case the guarantee stays left out, with a caveat.
+In every other case the guarantee stays left out, with a caveat that says whether more time helps.
 """
 
 from __future__ import annotations
@@ -29,6 +29,7 @@ from splitbrain.scenarios.verdict.bundled_control import (
     run_controls,
 )
 from splitbrain.scenarios.verdict.conclusion import check_with
+from splitbrain.scenarios.verdict.disconnections import describe_disconnection, remedy_for_topology
 from splitbrain.scenarios.verdict.experiment import NEVER_EXTENDED, Experiment, Outcome, is_violated
 from splitbrain.scenarios.verdict.simulator import Simulator
 from splitbrain.sim.faults.plan import serialize_plan
@@ -82,8 +83,11 @@ def _examine(run: RunResult, unmet: Unmet, simulator: Simulator) -> Outcome:
     left_us = run.regular_end_us - calm_us
     if left_us <= 0:
         return Outcome("give the faults an end within the run")
-    if not has_changed_class(run.scenario):
-        return Outcome("if the system is only slow, raise `duration`")
+    is_bundled = not has_changed_class(run.scenario)
+    # A subclass goes on, because the bundled class may have met it before the nodes were separated.
+    disconnection = describe_disconnection(run, spec.id)
+    if is_bundled and disconnection:
+        return Outcome(disconnection)
 
     # A run may end just after a fault, and a multiple of that moment would convict a slow subclass.
     bound_us = round_up(max(_BOUND * left_us, MINUTE), digits=2)
@@ -100,6 +104,9 @@ def _examine(run: RunResult, unmet: Unmet, simulator: Simulator) -> Outcome:
         return Outcome(f"it is met with `duration: {duration}`")
     if "violated" not in verdicts:
         return Outcome(f"a run of {duration} cannot decide it either")
+    if is_bundled:
+        remedy = remedy_for_topology(run, spec.id)
+        return Outcome(f"a run of {duration} does not meet it either; {remedy}")
     control = as_bundled(_variant(run, spec, bound_us // _MARGIN, duration_us))
     n_passed = 0
     for again in run_controls(control, run.seed, simulator):
@@ -107,7 +114,8 @@ def _examine(run: RunResult, unmet: Unmet, simulator: Simulator) -> Outcome:
             break
         n_passed += 1
     if n_passed < CONTROL_SEEDS:
-        return Outcome("the bundled class does not meet it reliably either, so there is no remedy")
+        cause = disconnection or remedy_for_topology(run, spec.id)
+        return Outcome(f"the bundled class does not meet it reliably either; {cause}")
     # A guarantee that fails by chance may have spared the bundled class by chance.
     if not all(map(misses, range(run.seed + 1, run.seed + CONTROL_SEEDS))):
         return Outcome("some seeds meet it and others do not; to demand it, write a `bound`")

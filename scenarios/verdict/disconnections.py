@@ -1,0 +1,82 @@
+"""Explains a guarantee that is unmet because the live nodes cannot talk to each other.
+
+Suppose that a crash cuts a line of gossiping nodes in two. No duration then gets the rumor across,
+and neither does ``mode: hops``, since the crashed node was the only relay.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from splitbrain.protocols.values import NodeId
+from splitbrain.scenarios.checks.connectivity import RELAY, Damage, lasting_records
+from splitbrain.scenarios.checks.service_limits import is_raft, why_voters_may_differ
+from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.sim.node_lists import format_nodes
+from splitbrain.sim.topology.topology import GraphTopology
+
+
+class _LiveNodes:
+    """The nodes that run at the end of a run, and the routes that are left between them."""
+
+    def __init__(self, run: RunResult) -> None:
+        self._cluster = run.cluster
+        self._damage = Damage.at(run, run.end_us, lasting_records(run))
+        self.nodes = [node for node in run.scenario.nodes if node not in self._damage.stopped]
+
+    def peers_of(self, node: NodeId, candidates: list[NodeId]) -> Iterator[NodeId]:
+        """Yield the candidates that have a route to or from a node."""
+        has_route = self._damage.has_route
+        for other in candidates:
+            if has_route(self._cluster, node, other) or has_route(self._cluster, other, node):
+                yield other
+
+    def apart_from_first(self) -> list[NodeId]:
+        """Return the nodes that no chain of peers connects to the first."""
+        frontier = self.nodes[:1]
+        apart = self.nodes[1:]
+        while frontier and apart:
+            peers = list(self.peers_of(frontier.pop(), apart))
+            frontier += peers
+            reached = set(peers)
+            apart = [node for node in apart if node not in reached]
+        return apart
+
+
+def describe_disconnection(run: RunResult, check: str) -> str:
+    """Say why the links that are left cannot carry a rumor or an election, or return ""."""
+    needs_majority = check == "eventual-leader" and _has_plain_majorities(run)
+    if check != "delivered-to-all" and not needs_majority:
+        return ""
+    live = _LiveNodes(run)
+    apart = live.apart_from_first()
+    if apart and not needs_majority:
+        return (
+            f"no links are left between {format_nodes(apart)} and the other live nodes; add links "
+            "to the `topology`, or give any crash a length with `for`"
+        )
+    if needs_majority:
+        votes = (len(list(live.peers_of(node, live.nodes))) for node in live.nodes)
+        if 2 * max(votes, default=0) <= len(run.scenario.nodes):
+            remedy = "add links to the `topology`" if apart else remedy_for_topology(run, check)
+            return f"no live node has links to a majority; {remedy}"
+    return ""
+
+
+def remedy_for_topology(run: RunResult, check: str) -> str:
+    """Suggest relays if Raft lacks links, or say that no remedy is known.
+
+    A server that has links to a majority may still lose every election, because its log is behind.
+    Gossip needs no relays, since each node passes a rumor on.
+    """
+    topology = run.scenario.topology
+    if check == "eventual-leader" and isinstance(topology, GraphTopology):
+        n_peers = len(topology.nodes) - 1
+        is_sparse = any(len(topology.neighbours(node)) < n_peers for node in topology.nodes)
+        if is_sparse and topology.mode == "links":
+            return RELAY
+    return "no remedy is known"
+
+
+def _has_plain_majorities(run: RunResult) -> bool:
+    return is_raft(run.scenario) and not why_voters_may_differ(run)
