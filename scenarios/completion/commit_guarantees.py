@@ -9,8 +9,8 @@ from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.owed_transactions import decision_timeouts_us
 from splitbrain.scenarios.checks.tolerance import parameters_of
 from splitbrain.scenarios.completion.conditions import Conditions
-from splitbrain.scenarios.completion.guarantees import Guarantee, first_reason
-from splitbrain.scenarios.completion.reasons import Reason
+from splitbrain.scenarios.completion.guarantees import Guarantee
+from splitbrain.scenarios.completion.reasons import Reason, all_reasons
 from splitbrain.scenarios.model import AUTO, Scenario
 
 
@@ -18,7 +18,7 @@ def commit_guarantees(scenario: Scenario, node: Any, conditions: Conditions) -> 
     """Yield the guarantees of two-phase commit. `atomic-commit` is safe even without a bound."""
     yield Guarantee("atomic-commit", unless=conditions.byzantine)
     bound_us = decision_timeouts_us(node) + 8 * conditions.network.slowest_us
-    unless = first_reason(conditions.unmodelled, conditions.endless, conditions.lossy)
+    unless = all_reasons(conditions.unmodelled, conditions.endless, conditions.lossy)
     yield Guarantee("atomic-commit", bound_us, unless)
     # Only what a transaction reads can show that another one was not atomic.
     has_reads = any(item.arguments.get("read") for item in scenario.workload)

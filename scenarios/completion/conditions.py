@@ -21,7 +21,7 @@ from splitbrain.scenarios.checks.network_summary import (
     total_drift_ppm,
     upper_limit_us,
 )
-from splitbrain.scenarios.completion.reasons import Reason
+from splitbrain.scenarios.completion.reasons import Reason, all_reasons
 from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.runs.fault_entries import name_fault
 from splitbrain.sim.faults import faults as f
@@ -70,6 +70,7 @@ class Conditions:
         drift_ppm: By how much the clocks' rates may differ, if the bounds allow for that, or 0.
         byzantine: Why a node may behave worse than by crashing, which voids even safety.
         unsteady_clocks: Why the nodes' clocks may be wrong.
+        has_clock_faults: Whether a fault or the nemesis changes a clock during the run.
         unmodelled: Why no time bound is known, and what would give one.
         unmodelled_for_gossip: The same for gossip, whose bound allows for a constant offset
             between clocks.
@@ -90,6 +91,7 @@ class Conditions:
     drift_ppm: int
     byzantine: str
     unsteady_clocks: str
+    has_clock_faults: bool
     unmodelled: str
     unmodelled_for_gossip: str
     unmodelled_for_detector: str
@@ -119,7 +121,7 @@ def conditions_of(scenario: Scenario) -> Conditions:
     def why_unmodelled(*, allows_offsets: bool = False, is_local: bool = False) -> str:
         settings = _unmodelled_settings(scenario, links, is_local=is_local)
         clocks = _unmodelled_clocks(scenario, allows_offsets=allows_offsets)
-        return byzantine or next(settings, "") or next(clocks, "")
+        return byzantine or all_reasons(*settings, *clocks)
 
     # Under `nemesis: auto`, the checks that a detector gains would change a seed's faults.
     is_local = scenario.release.fits_activity_to_faults
@@ -133,6 +135,7 @@ def conditions_of(scenario: Scenario) -> Conditions:
         drift_ppm=_tolerated_drift_ppm(scenario),
         byzantine=byzantine,
         unsteady_clocks=unsteady_clocks,
+        has_clock_faults=_lists_clock_fault(scenario) or _nemesis_changes_clocks(scenario),
         unmodelled=why_unmodelled(),
         unmodelled_for_gossip=why_unmodelled(allows_offsets=scenario.release.widens_search),
         unmodelled_for_detector=why_unmodelled(allows_offsets=is_local, is_local=is_local),
@@ -357,10 +360,14 @@ def _byzantine_faults(scenario: Scenario, links: Iterable[LinkSpec | None]) -> I
 
 
 def _unsteady_clocks(scenario: Scenario) -> Iterator[str]:
-    if scenario.clocks or any(fault.affects == "clock" for fault in scenario.faults):
+    if scenario.clocks or _lists_clock_fault(scenario):
         yield "the nodes' clocks disagree"
     if _nemesis_changes_clocks(scenario):
         yield "the nemesis changes the nodes' clocks"
+
+
+def _lists_clock_fault(scenario: Scenario) -> bool:
+    return any(fault.affects == "clock" for fault in scenario.faults)
 
 
 def _nemesis_changes_clocks(scenario: Scenario) -> bool:

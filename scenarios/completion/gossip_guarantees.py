@@ -13,7 +13,7 @@ from splitbrain.scenarios.completion.guarantees import (
     first_reason,
     unmodelled_parameters,
 )
-from splitbrain.scenarios.completion.reasons import Reason
+from splitbrain.scenarios.completion.reasons import Reason, all_reasons
 from splitbrain.scenarios.completion.rumor_sources import first_running_survives
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.class_loading import is_bundled_protocol
@@ -27,8 +27,7 @@ _MIN_EXCHANGED = 0.01  # the least probability that both a gossip request and it
 def gossip_guarantees(scenario: Scenario, site: Any, conditions: Conditions) -> Iterator[Guarantee]:
     """Yield the guarantee that every rumor reaches every live node."""
     ruled_out = first_reason(*_why_ruled_out(scenario, site, conditions))
-    unless = first_reason(
-        ruled_out,
+    unless = ruled_out or all_reasons(
         conditions.unmodelled_for_gossip,
         unmodelled_parameters(scenario, "members", "neighbours", "connection_limit"),
     )

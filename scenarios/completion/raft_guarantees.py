@@ -7,9 +7,11 @@ from dataclasses import replace
 from math import ceil, log
 from typing import Any
 
-from splitbrain.scenarios.checks import raft_timing
+from splitbrain.protocols.values import SECOND
+from splitbrain.scenarios.checks import raft_timing, recovers
 from splitbrain.scenarios.checks.connectivity import can_last
 from splitbrain.scenarios.checks.rounding import round_up
+from splitbrain.scenarios.checks.tolerance import NONE, parameters_of
 from splitbrain.scenarios.completion.conditions import RISK, Conditions, planned_end_us
 from splitbrain.scenarios.completion.guarantees import (
     MIN_FAILURE,
@@ -17,10 +19,11 @@ from splitbrain.scenarios.completion.guarantees import (
     first_reason,
     unmodelled_parameters,
 )
-from splitbrain.scenarios.completion.reasons import Reason
+from splitbrain.scenarios.completion.reasons import Reason, all_reasons
 from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.runs.fault_entries import name_fault
 from splitbrain.sim.check.catch_up import CATCH_UP
+from splitbrain.sim.faults.faults import Restart
 from splitbrain.sim.units import format_duration
 
 _CATCH_UP_ROUNDS = 4  # half of the fewest that an election gets, so that a run can miss this bound
@@ -31,9 +34,7 @@ def raft_guarantees(scenario: Scenario, server: Any, conditions: Conditions) -> 
     options = server.options
     n_nodes = len(scenario.nodes)
     yield Guarantee("replicated-log", unless=conditions.byzantine)
-    stale_reads = ""
-    if options.reads == "lease" and conditions.unsteady_clocks:
-        stale_reads = Reason.LEASES(clocks=conditions.unsteady_clocks)
+    stale_reads = _why_leases_may_fail(scenario, options, conditions)
     yield Guarantee("linearizable", unless=conditions.byzantine or stale_reads)
 
     _, longest_us = options.election_timeout_us
@@ -44,8 +45,7 @@ def raft_guarantees(scenario: Scenario, server: Any, conditions: Conditions) -> 
         conditions.lossy,
         Reason.NO_MAJORITY() if 2 * conditions.max_down >= n_nodes else "",
     )
-    unless = first_reason(
-        ruled_out,
+    unless = ruled_out or all_reasons(
         conditions.unmodelled,
         unmodelled_parameters(scenario, "members", "voters", "learners"),
         Reason.WORKLOAD() if scenario.workload else "",
@@ -54,8 +54,9 @@ def raft_guarantees(scenario: Scenario, server: Any, conditions: Conditions) -> 
     lateness_us = conditions.with_drift(options.heartbeat_us) - options.heartbeat_us
     seeming_us = conditions.with_drift(slowest_us) + ceil(lateness_us / raft_timing.BOUNDED_DELAYS)
     network = replace(conditions.network, slowest_us=seeming_us)
-    if not unless and (misfit := raft_timing.why_not_bounded(options, network, n_nodes)):
-        unless = Reason.ELECTIONS(circumstance=misfit.circumstance, timeouts=misfit.timeouts)
+    if not ruled_out and (misfit := raft_timing.why_not_bounded(options, network, n_nodes)):
+        elections = Reason.ELECTIONS(circumstance=misfit.circumstance, timeouts=misfit.timeouts)
+        unless = all_reasons(unless, elections)
     rival_share = raft_timing.rival_share(options, network)
     split_vote = min(0.5, max(MIN_FAILURE, (n_nodes - 1) * rival_share))
     # One round notices the old leader's silence, and one finds the next leader.
@@ -75,8 +76,32 @@ def raft_guarantees(scenario: Scenario, server: Any, conditions: Conditions) -> 
         yield Guarantee("recovers", options={"tolerates": AUTO})
 
 
+def _why_leases_may_fail(scenario: Scenario, options: Any, conditions: Conditions) -> str:
+    """Say why the clocks may make a correct leader serve a stale read, or return "".
+
+    A follower withholds its vote for the minimum election timeout on its own clock. The lease
+    begins earlier, and is shorter by ``clock_drift_ppm`` on the leader's clock. So it expires first
+    if no clock is faster than another by more than that. Both are intervals, which a constant
+    offset does not change.
+    """
+    if options.reads != "lease" or not conditions.unsteady_clocks:
+        return ""
+    has_mixed_options = bool(scenario.node_parameters) or any(
+        isinstance(fault, Restart) and fault.parameters is not None for fault in scenario.faults
+    )
+    # Without traffic the check could find no operation, and make a passing run inconclusive.
+    is_checkable = scenario.release.widens_search and scenario.traffic is not None
+    if conditions.has_clock_faults or has_mixed_options or not is_checkable:
+        return Reason.LEASES(clocks=conditions.unsteady_clocks)
+    clocks = (scenario.clocks.get(node, (0, 0)) for node in scenario.nodes)
+    rates = [SECOND + ppm for _, ppm in clocks]
+    if max(rates) * SECOND <= min(rates) * (SECOND + options.clock_drift_ppm):
+        return ""
+    return Reason.LEASES(clocks="their rates differ by more than `clock_drift_ppm`")
+
+
 def _why_endless(scenario: Scenario, conditions: Conditions) -> str:
-    """Say why the faults may never be over. One that Raft tolerates needs no advice to end it."""
+    """Say why the faults may never be over, and whether ``recovers`` can check service instead."""
     endless = [
         fault
         for fault in scenario.faults
@@ -85,7 +110,13 @@ def _why_endless(scenario: Scenario, conditions: Conditions) -> str:
     is_tolerated = all(can_last(fault) and fault.after is None for fault in endless)
     if not (endless and is_tolerated and scenario.release.demands_service):
         return conditions.endless
-    return Reason.TOLERATED(fault=name_fault(endless[0]))
+    is_off = recovers.listed_bound_us(scenario) == recovers.OFF
+    is_waived = is_off or parameters_of(scenario).get("tolerates") == NONE
+    # Most settings that rule out a bound also exempt a run from serving under such a fault.
+    if is_waived or conditions.unmodelled or scenario.traffic is None:
+        return conditions.endless
+    reason = Reason.PINNED if scenario.traffic.pinned else Reason.TOLERATED
+    return reason(fault=name_fault(endless[0]))
 
 
 def _catch_up(scenario: Scenario, options: Any, round_us: int, unless: str) -> Guarantee:

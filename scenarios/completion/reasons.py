@@ -13,7 +13,12 @@ _LOST = "messages are lost until the end of the run"
 
 
 def _no_bound(circumstance: str, remedy: str) -> str:
-    return f"no time bound is known {circumstance}; one can be derived {remedy}"
+    return f"no time bound is known {circumstance}; one can be derived only {remedy}"
+
+
+def all_reasons(*reasons: str) -> str:
+    """Join the distinct reasons that are not empty. A user has to follow all their remedies."""
+    return ". Also, ".join(dict.fromkeys(filter(None, reasons)))
 
 
 @unique
@@ -36,8 +41,12 @@ class Reason(Enum):
     UNCERTAIN_END = "{fault} is not sure to end; give it a length with `for`"
     REPEATS = "{fault} repeats until the end of the run; limit it with `until`"
     TOLERATED = (
-        "{fault} has no end; under such a fault, `recovers` with `tolerates` checks that a "
-        "majority serves, so no remedy is needed"
+        "{fault} has no end; `recovers` checks instead that a majority serves, or a note says why "
+        "it cannot, and only then must the fault end"
+    )
+    PINNED = (
+        "{fault} has no end, and pinned clients may not reach the majority; give it a length with "
+        "`for`, or let `recovers` check the service with `traffic.pinned: false`"
     )
     LINK_LOSS = _LOST + "; `loss_until: {until}` ends the loss"
     LASTING_LOSS = _LOST + "; give {fault} a length with `for`"
@@ -104,7 +113,10 @@ class Reason(Enum):
     )
 
     # Raft.
-    LEASES = "leases rely on clocks, and {clocks}; remove the parameter `reads`"
+    LEASES = (
+        "leases rely on clocks, and {clocks}; to look for stale reads all the same, write "
+        "`checks: [auto, linearizable]`"
+    )
     NO_MAJORITY = "a majority may be missing at the end; give the crashes a length with `for`"
     WORKLOAD = _no_bound("if the workload may change the leader or the voters", "without it")
     ELECTIONS = _no_bound("{circumstance}", "with `election_timeout: {timeouts}`")

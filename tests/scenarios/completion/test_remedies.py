@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 import pytest
 
 import splitbrain as sb
+from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.protocols.detectors.timeouts import FixedTimeout
 from splitbrain.scenarios.completion.conditions import conditions_of
 from splitbrain.scenarios.completion.guarantees import guarantees_of
@@ -36,6 +37,12 @@ class Case(NamedTuple):
 class Raises(FixedTimeout):
     def heartbeat(self, sequence, now_us):
         raise ValueError("broken")
+
+
+class NoReelection(RaftServer):
+    def on_election_timeout(self, ctx, timer):
+        if self.last_index == 0:
+            super().on_election_timeout(ctx, timer)
 
 
 def fault(**keys):
@@ -70,6 +77,7 @@ WRITE = {"at": "1s", "node": "n1", "invoke": "Transact", "with": {"write": {"n2/
 READ = {"at": "2s", "node": "n1", "invoke": "Transact", "with": {"read": ["n2/x"]}}
 TRANSFER = {"at": "1s", "node": "leader", "invoke": "TransferLeadership", "with": {"to": "n2"}}
 OUTAGE = {"at": "5s", "for": "30s", "crash": "n2"}
+PINNED = {"traffic": {"clients": 5, "think": "100ms", "pinned": True}}
 CASES = {
     Reason.TWIN: raft(fault(twin="n1", talks_to="n2"), NO_FAULTS, "linearizable"),
     Reason.LOST_DATA: raft(fault(disk="n1", fault="wipe"), NO_FAULTS, "linearizable"),
@@ -85,7 +93,8 @@ CASES = {
         WITH_FOR | {"faults.1.optional": True},
     ),
     Reason.REPEATS: detector(fault(restart="n1", every="2s"), {"faults.0.until": "4s"}),
-    Reason.TOLERATED: raft(fault(partition={"isolate": "n1"}), None),
+    Reason.TOLERATED: raft(fault(partition={"isolate": "n1"}), WITH_FOR),
+    Reason.PINNED: raft({**PINNED, **fault(partition={"isolate": "n1"})}, WITH_FOR),
     Reason.LINK_LOSS: detector({"link": {"loss": "5%"}, "faults": [OUTAGE]}, AS_PRINTED),
     Reason.LASTING_LOSS: detector(fault(link="all", loss="50%"), WITH_FOR),
     Reason.LOSSY_LINK_KEY: detector({"link": {"corrupt": "1%"}}, {"link": {}}),
@@ -149,7 +158,7 @@ CASES = {
     ),
     Reason.LEASES: raft(
         {"parameters": {"reads": "lease", "clock_drift_ppm": 100}, "clocks": {"n1": {"ppm": 900}}},
-        {"parameters": {"clock_drift_ppm": 100}},
+        AS_PRINTED,
         "linearizable",
     ),
     Reason.NO_MAJORITY: raft(fault(crash=["n1", "n2"]), WITH_FOR),
@@ -204,9 +213,6 @@ def test_remedy_makes_the_check_run_with_its_bound(reason):
     case = CASES[reason]
     data = {"protocol": case.protocol, "nodes": 3, "checks": "auto", **case.sections}
     text, *_ = [text for text in printed_reasons(data) if is_instance(text, reason)]
-    if case.remedy is None:
-        assert "no remedy" in text
-        return
     remedy = printed_setting(text, case.under) if case.remedy == AS_PRINTED else case.remedy
     overrides = {path.replace(".", "__"): value for path, value in remedy.items()}
     result = sb.run(data, 1, trace=False, **overrides)
@@ -215,6 +221,121 @@ def test_remedy_makes_the_check_run_with_its_bound(reason):
         spec.has_unknown_bound for spec in result.scenario.checks if spec.id == case.check
     )
     assert not any(is_instance(why, reason) for _, why in result.scenario.completion.omitted)
+
+
+def run(protocol, **sections):
+    return sb.run({"protocol": protocol, "checks": "auto", **sections}, 1, trace=False)
+
+
+def notes_of(result):
+    return " ".join(
+        [getattr(result.verdict, "why", ""), *(caveat.text for caveat in result.caveats)]
+    )
+
+
+def test_unpinned_clients_convict_a_raft_that_never_replaces_an_isolated_leader():
+    sections = {**PINNED, **fault(partition={"isolate": "leader"})}
+    pinned = run(f"{__name__}:NoReelection", **sections)
+    assert pinned.passed
+    why = dict(pinned.scenario.completion.omitted)["eventual-leader"]
+    assert printed_setting(why, "") == {"traffic.pinned": False}
+    sections["traffic"] = {**PINNED["traffic"], "pinned": False}
+    assert (
+        dict(run(f"{__name__}:NoReelection", **sections).checks)["recovers"].verdict == "violated"
+    )
+
+
+@pytest.mark.parametrize(
+    "sections",
+    [
+        {"topology": "ring"},
+        {"checks": ["auto", {"recovers": {"tolerates": "none"}}]},
+        {"checks": ["auto", {"recovers": {"bound": "off"}}]},
+    ],
+)
+def test_lasting_fault_needs_an_end_where_recovers_does_not_stand_in(sections):
+    data = {"protocol": "raft", "checks": "auto", **fault(partition={"isolate": "n1"}), **sections}
+    (text,) = set(printed_reasons(data))
+    assert is_instance(text, Reason.ENDLESS)
+
+
+def test_tolerates_is_not_suggested_if_all_faults_end():
+    sections = {"topology": "ring", "faults": [{"at": "2s", "for": "1s", "crash": "leader"}]}
+    why = run(f"{__name__}:NoReelection", **sections).verdict.why
+    assert "The bundled Raft serves" in why
+    assert "tolerates" not in why
+    assert "`--set checks.recovers.bound=off`" in why
+    checks = ["replicated-log", {"recovers": {"tolerates": "auto", "bound": "off"}}]
+    assert run(f"{__name__}:NoReelection", checks=checks, **PINNED, **sections).passed
+
+
+@pytest.mark.parametrize(
+    ("protocol", "faults", "check", "cause"),
+    [
+        ("raft", [{"at": "2s", "crash": "leader"}], "eventual-leader", "does not meet it either"),
+        ("2pc", [], "atomic-transactions", "n3, n4, to which its coordinator has no link"),
+    ],
+)
+def test_relays_are_the_remedy_on_a_ring(protocol, faults, check, cause):
+    notes = notes_of(run(protocol, topology="ring", faults=faults))
+    assert cause in notes
+    assert "mode: hops" in notes
+    assert "stay down" not in notes
+    relayed = run(protocol, topology={"ring": {}, "mode": "hops"}, faults=faults)
+    assert dict(relayed.checks)[check] == "ok"
+
+
+def test_relays_are_the_remedy_if_no_server_has_links_to_a_majority():
+    notes = notes_of(run("raft", nodes=7, topology="ring"))
+    assert "no live node has links to a majority" in notes
+    assert "mode: hops" in notes
+    relayed = run("raft", nodes=7, topology={"ring": {}, "mode": "hops"})
+    assert dict(relayed.checks)["eventual-leader"] == "ok"
+
+
+@pytest.mark.parametrize(
+    "remedy", [{"topology": "ring"}, {"faults": [{"at": "1s", "for": "1s", "crash": "n4"}]}]
+)
+def test_gossip_on_a_cut_line_needs_links_or_a_restart(remedy):
+    sections = {"nodes": 8, "topology": "line", **fault(crash="n4")}
+    assert "no links are left between n5–n8 and the other" in run("gossip", **sections).verdict.why
+    assert run("gossip", **sections | remedy).passed
+
+
+def test_duration_is_suggested_if_the_longer_run_meets_the_guarantee():
+    sections = {"nodes": 8, "topology": "line", "workload": [PUBLISH]}
+    why = run("gossip", duration="2s", **sections).verdict.why
+    assert run("gossip", **sections, **printed_setting(why, "")).passed
+
+
+@pytest.mark.parametrize("protocol", ["raft", "2pc"])
+def test_all_obstacles_to_a_bound_are_named_together(protocol):
+    data = {"protocol": protocol, "checks": "auto", "disk": {"sync": "8ms"}}
+    data |= fault(disk="n2", fault="slow", delay="400ms")
+    (text,) = set(printed_reasons(data))
+    assert is_instance(text, Reason.KEY)
+    assert is_instance(text, Reason.SLOWDOWN)
+    del data["disk"]
+    data["faults"][0]["for"] = "1s"
+    assert printed_reasons(data) == []
+
+
+@pytest.mark.parametrize(
+    ("sections", "is_checked"),
+    [
+        ({"clocks": {"n1": {"ppm": 1000, "offset": "-3s"}}}, True),
+        ({"clocks": {"n1": {"ppm": 500}, "n2": {"ppm": -499}}}, True),
+        # The slow clock is the denominator: 1,000,500 / 999,500 exceeds 1.001.
+        ({"clocks": {"n1": {"ppm": 500}, "n2": {"ppm": -500}}}, False),
+        ({"clocks": {"n1": {"ppm": 200}}, "release": "1.0"}, False),
+        (fault(clock_step="n1", by="-1s"), False),
+    ],
+)
+def test_lease_reads_are_checked_within_the_declared_drift(sections, is_checked):
+    parameters = {"reads": "lease", "clock_drift_ppm": 1000}
+    result = run("raft", nodes=3, parameters=parameters, **sections)
+    assert result.passed
+    assert ("linearizable" in dict(result.checks)) == is_checked
 
 
 @pytest.mark.slow
