@@ -93,10 +93,10 @@ def _choose(
         why = guarantee.unless
         due_us = start_us + guarantee.bound_us
         if conditions.drift_ppm and conditions.has_open_end:
-            # Such a file once had no bounds, and the event that a fault waits for may come late.
+            # A fault's event may come late, and a file that holds under 1.0 must still hold.
             due_us *= 2
         is_too_short = guarantee.bound_us and due_us >= draft.duration_us
-        # Where wrong clocks once ruled out the bound, a file chose its duration for its own checks.
+        # Under wrong clocks, a file written for 1.0 has a duration that suits only its own checks.
         has_own_checks = bool(draft.checks) and _had_no_bound(guarantee, draft, conditions)
         # A protocol with nothing else to check keeps the check, which then asks for a longer run.
         has_other = has_own_checks or any(not other.bound_us for other in chosen.values())

@@ -31,7 +31,8 @@ class Guarantee:
         check: The check's id.
         bound_us: Its time bound, or 0 for a safety property. With ``unless``, it is only a guess.
         unless: Why this scenario cannot demand it, or "".
-        lacks_only_bound: Whether ``auto`` checks it despite either reason, with an unknown bound.
+        lacks_only_bound: Whether ``unless`` or ``why_not_in_auto`` rules out only the bound, so
+            that ``auto`` checks it with ``bound: unknown``.
         detector: The failure detector that it is about, if there are several.
         is_in_auto: Whether ``checks: auto`` includes it. The others apply only if they are listed.
         why_not_in_auto: The reason for leaving it out, if a user would expect it to be included.

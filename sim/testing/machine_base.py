@@ -104,7 +104,8 @@ class MachineBase(RuleBasedStateMachine):
         self.__failure: Exception | None = None
         # The tally counts a test's examples. This one is "observed" once we could read which
         # invariants apply, and "conclusive" once something that can fail has been evaluated.
-        self.__observed = self.__conclusive = False
+        self.__observed = False
+        self.__conclusive = False
         is_by_hand = not currently_in_test_context()
         self.__initialized = is_by_hand and not awaits_initializers
         self._example_tally = Tally() if is_by_hand else current_tally(type(self).__qualname__)

@@ -91,7 +91,7 @@ class _Reported(dict[str, Any]):
 
 
 class Search:
-    """What has happened so far in one run of a Hypothesis test, which draws from ``generator``.
+    """The progress of one run of a Hypothesis test, which draws from ``generator``.
 
     Attributes:
         latest_run: Returns the run to repeat if the reported example fails.
