@@ -585,12 +585,12 @@ def of_nobody(state):
 
 
 def with_invariants(project, *names):
-    project.write({"rules.py": INVARIANTS, "user.py": PRELUDE + IDLE})
+    project.write({"watch_rules.py": INVARIANTS, "user.py": PRELUDE + IDLE})
     kinds = {
         "protocol": {"server": "command", "user": "command"},
         "nodes": {"server": 2, "user": 1},
     }
-    checks = [{"always": {"that": f"rules:{name}"}} for name in names]
+    checks = [{"always": {"that": f"watch_rules:{name}"}} for name in names]
     parameters = {"user": {"command": "python user.py 2"}}
     return run(project, "role = 'leader'", None, checks, parameters, **kinds)
 
