@@ -15,7 +15,8 @@ off is thus no witness, and neither is one that others have overtaken. The cause
   failed, or two took half that long. A single slow one must stand out from the tail of latencies.
 
 In a phase in which all requests are slow, the ordinary latencies and the threshold are those of
-that phase; see `splitbrain.sim.check.slow_phases`. Failures count there as they do elsewhere.
+that phase; see `splitbrain.sim.check.slow_phases`. Failures count there as they do elsewhere. A
+slowdown that a fault brings upon a working service is no such phase.
 
 The wait for the first success is start-up. It is an outage only if a fault prolongs it, or if it
 never ends. A fault that is merely in force during the first election does not. All times are in µs.
@@ -76,7 +77,7 @@ def outages_of(
         fault_ends_us=ends_us,
         elections_us=sorted(tenure.from_us for tenure in tenures),
     )
-    undisturbed = _undisturbed_requests(operations, causes)
+    undisturbed = _undisturbed_requests(operations, faults, causes)
     phases = find_slow_phases(undisturbed, by_length.threshold_us, sorted(chain(*causes)))
     search = _OutageSearch(operations, end_us, by_length.threshold_us, causes, phases)
     windows = tuple(search.outages())
@@ -128,17 +129,38 @@ class _Causes(NamedTuple):
         repair_times = self.fault_ends_us, self.elections_us
         return any(_has_any(times_us, after_us, until_us) for times_us in repair_times)
 
+    def next_election_us(self, after_us: int) -> float:
+        """Return the time of the first election after ``after_us``, or infinity."""
+        index = bisect_right(self.elections_us, after_us)
+        return self.elections_us[index] if index < len(self.elections_us) else inf
+
 
 def _undisturbed_requests(
-    operations: Iterable[ClientOperation], causes: _Causes
+    operations: Iterable[ClientOperation], faults: Iterable[FaultTimes], causes: _Causes
 ) -> list[ClientOperation]:
-    """Return the successful requests that met no cause, in the order of sending."""
-    undisturbed = (
-        request
-        for request in operations
-        if request.kind == "ok" and not causes.has_any(request.invoked_us, request.end_us(0))
-    )
-    return sorted(undisturbed, key=lambda request: request.invoked_us)
+    """Return the successful requests that show the service's own pace, in the order of sending.
+
+    A fault that strikes a working service must not set that pace, or a long slowdown would be less
+    of an outage than a short one. A leader that is elected during the fault has a pace of its own.
+    """
+    served = [request for request in operations if request.kind == "ok"]
+    ready_us = min(request.end_us(0) for request in served)
+    starts_us: list[int] = []
+    ends_us: list[float] = []
+    for fault in faults:
+        if fault.acted and fault.began_us >= ready_us:
+            ended_us = inf if fault.ended_us is None else fault.ended_us
+            starts_us.append(fault.began_us)
+            ends_us.append(min(ended_us, causes.next_election_us(fault.began_us)))
+    starts_us.sort()
+    ends_us.sort()
+
+    def is_undisturbed(request: ClientOperation) -> bool:
+        sent_us = request.invoked_us
+        is_in_fault = bisect_right(starts_us, sent_us) > bisect_right(ends_us, sent_us)
+        return not is_in_fault and not causes.has_any(sent_us, request.end_us(0))
+
+    return sorted(filter(is_undisturbed, served), key=lambda request: request.invoked_us)
 
 
 class _Latency(NamedTuple):

@@ -115,7 +115,8 @@ def changing_speed_scenario(seed):
         "checks": [],
         "metrics": ["operations"],
     }
-    when = rng.choice([{"at": "0s", "until": change}, {"at": change}, {"at": "2s", "until": "4s"}])
+    # A fault that slows a working service is an outage, by a law in tests/report.
+    when = {"at": "0s", "until": change}
     slowdowns = [
         {**when, "link": "all", "delay": f"{slow_ms}ms"},
         {**when, "disk": "all", "fault": "slow", "delay": f"{slow_ms}ms"},

@@ -101,8 +101,13 @@ def test_requests_that_each_meet_a_fault_are_no_phase():
 
 
 @pytest.mark.parametrize("fault", [Fault(4900), Fault(4900, 9100)])
-def test_end_of_a_slowdown_does_not_turn_it_into_outages(fault):
-    assert outages(*slow_phase(5000, 10), faults=[fault]) == []
+def test_fault_that_stalls_a_working_service_causes_outages_whether_or_not_it_ends(fault):
+    assert len(outages(*slow_phase(5000, 10), faults=[fault])) == 10
+
+
+@pytest.mark.parametrize("fault", [Fault(4800), Fault(4800, 9100)])
+def test_leader_that_is_elected_during_a_fault_has_a_pace_of_its_own(fault):
+    assert outages(*slow_phase(5000, 10), faults=[fault], elected=[4900]) == []
 
 
 def test_slow_requests_are_those_that_only_their_phase_keeps_from_being_stalls():
