@@ -36,6 +36,8 @@ def _on_pinned_clients(run: RunResult) -> str:
         return ""
     if not run.history or any(map(has_succeeded, run.history)):
         return ""
+    if any(client not in nodes for client in traffic.names):
+        return ""  # `serve --on grpc` observes only the servers, and its user picks one per call
     running = {name: nodes[name].process for name in scenario.nodes if nodes[name].up}
     leaders = [name for name, server in running.items() if server.leader == name]
     asked = {nodes[client].process.servers[0] for client in traffic.names}

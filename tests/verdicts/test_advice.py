@@ -8,9 +8,12 @@ import pytest
 import splitbrain as sb
 from splitbrain.protocols.contract import kind_of
 from splitbrain.scenarios.advice import advice_for
+from splitbrain.scenarios.checks.activity_advice import with_activity_advice
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
 from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
 from splitbrain.scenarios.reading.yaml import read_yaml
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.result import Obligation
 from splitbrain.sim.units import parse_duration
 
 SETTING = re.compile(r"`([\w.]+): ([^`]+)`")
@@ -195,6 +198,16 @@ def test_pinning_is_not_blamed_for_other_failures(sections):
     traffic = {"clients": 1, "think": "100ms", "pinned": True}
     why = run_of({**PINNED, "traffic": traffic, **sections}).verdict.why
     assert "no operation succeeded" in why and "pinned" not in why
+
+
+@pytest.mark.moderate
+def test_run_whose_pinned_clients_are_no_nodes_can_be_checked():
+    """`serve --on grpc` observes only the servers, and checks while the first call is pending."""
+    traffic = {"clients": 1, "think": "100ms", "pinned": True}
+    run = run_of({**PINNED, "traffic": traffic, "faults": [{"at": "0s", "crash": "n1"}]})
+    del run.cluster.nodes["c1"]
+    lack = Evidence().lacks(Obligation("success", "successful operations"), "no operation succeeded")
+    assert with_activity_advice(run, lack) == lack
 
 
 @pytest.mark.moderate
