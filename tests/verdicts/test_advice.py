@@ -206,7 +206,9 @@ def test_run_whose_pinned_clients_are_no_nodes_can_be_checked():
     traffic = {"clients": 1, "think": "100ms", "pinned": True}
     run = run_of({**PINNED, "traffic": traffic, "faults": [{"at": "0s", "crash": "n1"}]})
     del run.cluster.nodes["c1"]
-    lack = Evidence().lacks(Obligation("success", "successful operations"), "no operation succeeded")
+    lack = Evidence().lacks(
+        Obligation("success", "successful operations"), "no operation succeeded"
+    )
     assert with_activity_advice(run, lack) == lack
 
 
