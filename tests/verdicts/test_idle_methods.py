@@ -194,9 +194,9 @@ def test_the_record_agrees_with_a_profiler_and_changes_no_event(settings, monkey
 
 @pytest.mark.slow
 def test_no_method_of_a_seeded_bug_is_said_to_be_unable_to_run(monkeypatch):
-    is_bundled = user_methods._is_bundled
+    is_bundled = user_methods.is_bundled
     monkeypatch.setattr(
-        user_methods, "_is_bundled", lambda one: is_bundled(one) and "seeded" not in one.__module__
+        user_methods, "is_bundled", lambda one: is_bundled(one) and "seeded" not in one.__module__
     )
     obstacles = {}
     for bug in SEEDED_BUGS.values():
