@@ -190,6 +190,19 @@ def test_run_imports_only_the_large_modules_that_its_scenario_needs(
 
 
 @pytest.mark.slow
+def test_passing_campaign_imports_no_plots(environment: dict[str, str], tiny: Path) -> None:
+    program = (
+        "import sys\n"
+        "from splitbrain.cli import main\n"
+        "args = ['fuzz', 'tiny.yaml', '--num-seeds=1', '--workers=1']\n"
+        "assert main(args, standalone_mode=False) == 0\n"
+        "assert 'splitbrain.views.plots' not in sys.modules\n"
+    )
+    done = subprocess.run([sys.executable, "-c", program], env=environment, capture_output=True)
+    assert done.returncode == 0, done.stderr
+
+
+@pytest.mark.slow
 def test_commands_work_without_stdin(environment: dict[str, str], tiny: Path) -> None:
     command = [sys.executable, "-m", "splitbrain", "run", "tiny.yaml", "-q"]
     done = subprocess.run(command, env=environment, stdin=subprocess.DEVNULL, capture_output=True)

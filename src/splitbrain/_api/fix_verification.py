@@ -16,13 +16,8 @@ from time import monotonic
 from typing import Any, Literal
 
 from splitbrain._api.argument_validation import TimeLimit, Workers, output_folder, seconds
-from splitbrain._api.campaigns import (
-    CampaignResult,
-    first_failing_seed,
-    plan_for,
-    pool_for,
-    run_on_pool,
-)
+from splitbrain._api.campaign_steps import plan_for, pool_for, run_on_pool
+from splitbrain._api.campaigns import CampaignResult, first_failing_seed
 from splitbrain._api.errors import ArgumentError
 from splitbrain._api.failing_runs import guarded_imports
 from splitbrain._api.importable_names import interactive_code

@@ -144,7 +144,7 @@ def command(
     Exits with 0 if all checks hold for all seeds, 1 if one is violated, 4 if one is inconclusive
     or the nemesis never took effect, 3 if a run raised an error.
     """
-    from splitbrain._api.campaigns import open_campaign
+    from splitbrain._api.campaign_steps import open_campaign
     from splitbrain.cli.early_report import EarlyReport
     from splitbrain.report.assumptions import campaign_assumption_lines
     from splitbrain.report.campaign import report

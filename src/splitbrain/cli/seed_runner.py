@@ -38,7 +38,7 @@ def pool_of(on: str | None, workers: int) -> Pool:
     A worker count of 0 means one worker per core. Even a single worker runs in a separate process,
     so that the command survives if a run crashes the worker.
     """
-    from splitbrain._api.campaigns import worker_pool
+    from splitbrain._api.campaign_steps import worker_pool
 
     return worker_pool(workers or "auto", on, note)
 
@@ -60,7 +60,7 @@ def run_seeds(
     If ``advises`` is true and the campaign stops early, print how to resume it. ``on_progress``
     is called after each seed, and periodically in between.
     """
-    from splitbrain._api.campaigns import run_on_pool
+    from splitbrain._api.campaign_steps import run_on_pool
     from splitbrain.cli.campaign_progress import Progress
     from splitbrain.sim.campaign.pools import PoolError
 
