@@ -14,7 +14,8 @@ stay. ``docs/compatibility.md`` describes each case:
   `Release.recovers_from_actual_end`, `Release.demands_service`, `Release.widens_search`
 * ``progress``: `Release.checks_retries_only_if_generated`
 * ``raft-logs``: `Release.places_restarted_lists`
-* the checks that ``auto`` chooses: `Release.demands_service`, `Release.fits_activity_to_faults`
+* the checks that ``auto`` chooses: `Release.demands_service`, `Release.fits_activity_to_faults`,
+  `Release.widens_search`
 * every check with a deadline: `Release.ends_all_losses`
 * the rule that a listed fault must have an effect: `Release.keeps_repeating_entries`
 
@@ -297,7 +298,8 @@ class Release(NamedTuple):
         Two-phase commit gets two writes on a shard, is read back, and must stop resending.
         Most generated runs of a replicated log end early, and a supposition's other faults end
         with its wait. The bounds of ``auto`` allow for drift, and gossip's for an offset.
-        Where it knows no bound, it checks a guarantee with ``bound: unknown``.
+        Where it knows no bound, it checks a guarantee with ``bound: unknown``. It checks lease
+        reads if the clocks drift no more than the lease allows for.
         """
         return self >= (1, 1)
 
