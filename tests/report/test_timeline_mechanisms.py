@@ -6,6 +6,7 @@ from dataclasses import replace
 import pytest
 
 import splitbrain as sb
+from splitbrain.protocols.commit.two_phase import TwoPhaseCommit
 from splitbrain.report.number_format import duration
 from splitbrain.report.run_timeline import fault_words
 from splitbrain.report.run_timeline.record import record_run
@@ -249,6 +250,20 @@ def test_no_vote_is_told_when_it_is_cast():
 )
 def test_abort_has_its_reason(changes, reason):
     assert f"T1 aborts: {reason}" in texts(run_of(COMMIT, **changes))
+
+
+class AbortsWhenAsked(TwoPhaseCommit):
+    def answer_inquiry_as_coordinator(self, ctx, src, tx):
+        if self.is_undecided_as_coordinator(tx):
+            self.decide(ctx, tx, False, "a participant is waiting")
+        else:
+            super().answer_inquiry_as_coordinator(ctx, src, tx)
+
+
+def test_abort_on_the_coordinators_own_inquiry_is_no_vote_timeout():
+    workload = [transact("1s", n1=1, n2=1)]
+    changes = {"protocol": AbortsWhenAsked, "parameters": {"inquire": "10ms"}, "workload": workload}
+    assert "T1 aborts: no vote from n2 after 10ms" in texts(run_of(COMMIT | changes))
 
 
 def test_abort_of_an_untraced_run_has_no_guessed_reason():

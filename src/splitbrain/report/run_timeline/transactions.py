@@ -448,7 +448,8 @@ class Transactions:
             # Only a timer that was set at the beginning is the vote timeout; others may poll.
             setting_step = steps.get(step["cause"], {})
             missing = f"no vote from {format_nodes(silent)}"
-            is_vote_timer = setting_step.get("t") == transaction.began_us
+            is_set_first = setting_step.get("t") == transaction.began_us
+            is_vote_timer = is_set_first and not _is_inquiry_timer(step)
             if is_vote_timer and (timeout_us := timer_length_us(setting_step, step)):
                 return f"{missing} within the vote timeout ({duration(timeout_us)})"
             return f"{missing} after {duration(aborted_us - transaction.began_us)}"
@@ -460,6 +461,12 @@ class Transactions:
         if is_asked and not involves_coordinator:
             return f"{node} has not voted yet when it hears from {sender}, who is in doubt"
         return f"{node} decides so on a message from {sender}" if sender else ""
+
+
+def _is_inquiry_timer(step: Mapping[str, Any]) -> bool:
+    """Return whether a step handles the timer that a coordinator has set as a participant."""
+    value = step.get("value")
+    return isinstance(value, Mapping) and value.get("$") == "StillInDoubt"
 
 
 def _has_timed_out(transaction: Transaction, steps: Mapping[int, Any]) -> bool:
