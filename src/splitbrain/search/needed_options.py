@@ -31,6 +31,8 @@ from splitbrain._runtime.watchdog import TimeUp, call_with_timeout
 from splitbrain.scenarios.auto.generator import AutoNemesis
 from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.check_names import CheckName
+from splitbrain.scenarios.checks.registry import with_deferral
+from splitbrain.scenarios.checks.search_budget import Deferral
 from splitbrain.scenarios.checks.violation_kinds import HUNG, failures
 from splitbrain.scenarios.drawn_options import Option, options_of, without_options
 from splitbrain.scenarios.loader import scenario_of
@@ -257,7 +259,7 @@ class _Reruns:
         """Run what ``seed`` drew, with the schedule of ``new_seed``; None if that is impossible."""
 
         def simulate() -> RunResult:
-            variant = self._variant(seed, off)
+            variant = with_deferral(self._variant(seed, off), Deferral(is_rerun=True))
             run = run_scenario(variant, new_seed, trace=False, raises=False, probing="in-place")
             self._events_left -= run.cluster.engine.events_processed
             return run

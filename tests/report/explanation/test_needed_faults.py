@@ -8,6 +8,7 @@ import pytest
 import splitbrain as sb
 from splitbrain._runtime.watchdog import TimeUp
 from splitbrain.report.explanation import explain, needed_faults
+from splitbrain.scenarios.checks import search_budget
 from splitbrain.search import confirmation
 from splitbrain.sim.cluster import Cluster
 
@@ -100,6 +101,27 @@ def test_failure_without_any_fault_lists_none():
     found = explain(boots(crash("n1", 1), crash("n2", 2), check={"finally": {"that": never}}))
     assert found.faults == ()
     assert found.notes == ("This seed also fails without any of its 2 faults",)
+
+
+@pytest.mark.slow
+def test_rerun_that_gives_up_its_search_does_not_make_a_fault_or_clock_needed(monkeypatch):
+    stale_reads = {
+        "protocol": "dynamo",
+        "parameters": {"n": 3, "r": 1, "w": 1},
+        "nodes": 3,
+        "link": {"latency": "1ms..10ms", "loss": "10%"},
+        "clocks": {"n1": {"offset": "1us"}},
+        "traffic": {"clients": 3, "think": "1ms", "keys": 2, "client": {"timeout": "50ms"}},
+        "faults": [{"at": "199ms", "crash": "n1"}],
+        "checks": ["linearizable"],
+        "duration": "200ms",
+    }
+    assert explain(sb.run(stale_reads, seed=4)).notes == ("This seed also fails without its fault",)
+
+    monkeypatch.setattr(search_budget, "RERUN_STEPS", 1)
+    monkeypatch.setattr(search_budget, "_STEPS_PER_EVENT", 0)
+    found = explain(sb.run(stale_reads, seed=4))
+    assert found.notes == ("No injected fault preceded the violation",)
 
 
 def test_repetitions_of_a_needless_triggered_fault_are_needless_too():

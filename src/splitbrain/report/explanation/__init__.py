@@ -40,6 +40,8 @@ from splitbrain.report.explanation.stopped_timers import describe_stopped_timers
 from splitbrain.report.explanation.threads import with_threads
 from splitbrain.report.explanation.witness import Witness, stored_witness, witness_of
 from splitbrain.report.trace_index import LazyEvents
+from splitbrain.scenarios.checks.registry import with_deferral
+from splitbrain.scenarios.checks.search_budget import Deferral, has_unfinished_search
 from splitbrain.scenarios.checks.violation_kinds import HUNG, failures
 from splitbrain.scenarios.runner import repeat_run, run_scenario
 from splitbrain.scenarios.runs.initial_states import initial_states as states_at_start
@@ -261,9 +263,12 @@ def _rerun(run: RunResult, kind: str, scenario: Scenario, **options: Any) -> Run
     """Run a scenario with the seed of ``run``, unless that is too costly or fails."""
     if scenario is run.scenario:  # an exact repetition; callers pass a copy to avoid that
         return _quietly(run, kind, partial(repeat_run, run, **options))
-    bare = replace(scenario, metrics=())
+    bare = with_deferral(replace(scenario, metrics=()), Deferral(is_rerun=True))
     simulate = partial(run_scenario, bare, run.seed, raises=False, supposes=False, **options)
-    return _quietly(run, kind, simulate)
+    again = _quietly(run, kind, simulate)
+    if again is not None and has_unfinished_search(again) and kind not in dict(failures(again)):
+        return None
+    return again
 
 
 def _quietly(run: RunResult, kind: str, simulate: Callable[[], T]) -> T | None:

@@ -19,6 +19,8 @@ from splitbrain.report.explanation.same_failure import Failure
 from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.evaluation import evaluate_checks, with_checks
+from splitbrain.scenarios.checks.registry import with_deferral
+from splitbrain.scenarios.checks.search_budget import Deferral, has_unfinished_search
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.runner import ScenarioSimulator
 from splitbrain.scenarios.verdict.conclusion import check_with
@@ -132,6 +134,7 @@ class Reruns:
             trace=False, plan=run.initial_plan, prepare=prepare, probing="in-place"
         )
         scenario = replace(run.scenario, metrics=(), takes_measures=False)
+        scenario = with_deferral(scenario, Deferral(is_rerun=True))
         if self._is_of_safety:
             simulator.examine = partial(self._examine, is_short=is_short)
             simulator.examine_us = self._examine_us
@@ -144,6 +147,8 @@ class Reruns:
             )
         except Stopped:
             return False if self._steps_left > 0 else None
+        if has_unfinished_search(again) and not self._failure.is_in(again):
+            return None
         # Damage that is already done may surface as the violation of another rule.
         has_new_failure = not _rules_violated(again) <= _rules_violated(run)
         return self._failure.is_in(again) is False and not has_new_failure
