@@ -25,7 +25,7 @@ DEFERRAL = "deferral"
 QUICK_STEPS = 20_000
 """The search steps after which the check of a short run is deferred: about a tenth of a second."""
 RERUN_STEPS = 200_000
-"""The same for a rerun that explains a failure. It is never finished, so it gets more."""
+"""The limit for a rerun that explains a failure. It is higher, since no later pass resumes it."""
 _STEPS_PER_EVENT = 4
 _DEFERRED = Obligation("deferred")
 
