@@ -9,7 +9,9 @@ from pathlib import Path
 
 
 def run_pytest(folder: Path, *words: str) -> subprocess.CompletedProcess[str]:
-    command = [sys.executable, "-m", "pytest", "-p", "no:cacheprovider", "-o", "addopts=", *words]
+    # It would otherwise delete the temporary folders of earlier test runs, which can take a minute.
+    options = ["-p", "no:cacheprovider", "-o", "addopts=", "-o", "tmp_path_retention_count=1000"]
+    command = [sys.executable, "-m", "pytest", *options, *words]
     places = filter(None, [os.getcwd(), os.environ.get("PYTHONPATH")])
     environment = {**os.environ, "PYTHONPATH": os.pathsep.join(places), "COLUMNS": "200"}
     environment.pop("PYTEST_ADDOPTS", None)
