@@ -18,6 +18,8 @@ pytestmark = [pytest.mark.slow, pytest.mark.long]
 
 SETUP = re.compile(r"(make|pip|uv|git clone|\.|python3? -m (venv|pip)) ")
 """Matches the commands that install splitbrain, or that work only in a clone."""
+MENTION = "splitbrain fuzz"
+"""Running text that only names the command."""
 
 
 def readme_commands() -> list[str]:
@@ -34,7 +36,7 @@ def readme_commands() -> list[str]:
             found += [line[2:] for line in lines if line.startswith("$ ")]
         elif language in ("", "console", "sh", "bash"):
             found += filter(None, lines)
-    return [line for line in found if not SETUP.match(line)]
+    return [line for line in found if not SETUP.match(line) and line != MENTION]
 
 
 @pytest.mark.parametrize(
@@ -60,6 +62,7 @@ def test_readme_examples_run(installer, source, extras, tmp_path, tmp_path_facto
     }
     folder = tmp_path / "project"
     save_files("README", folder)
+    save_files("change-a-protocol", folder)
     assert __version__ in must(scripts / "splitbrain", "--version", cwd=folder)
     assert (scripts / "pytest").exists()
 
@@ -74,6 +77,8 @@ def test_readme_examples_run(installer, source, extras, tmp_path, tmp_path_facto
                 continue
             if line == "splitbrain reproduce":  # `make test-long` runs it all, at full size
                 line += " commit --quick"
+            if "MODULE:CLASS" in line:  # a placeholder, for a class like the guide's
+                line = line.replace("MODULE:CLASS", "changes:CommitsAlone") + "  # exit 1"
             print("$", line)
             done = run("sh", "-c", line, cwd=folder, **variables)
             if "--plot" in line and "plot" not in extras:
@@ -83,6 +88,8 @@ def test_readme_examples_run(installer, source, extras, tmp_path, tmp_path_facto
             code = re.search(r"# exit (\d)", line)
             assert done.returncode == int(code[1] if code else 0), done.stdout + done.stderr
             assert "Traceback" not in done.stderr
+            if "CommitsAlone" in line:
+                assert "Cause, in advance_commit_index" in done.stdout
     finally:
         run(scripts / "splitbrain", "cluster", "down", cwd=folder, **variables)
     for program in blocks("README", "python"):
