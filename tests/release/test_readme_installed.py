@@ -19,7 +19,7 @@ pytestmark = [pytest.mark.slow, pytest.mark.long]
 SETUP = re.compile(r"(make|pip|uv|git clone|\.|python3? -m (venv|pip)) ")
 """Matches the commands that install splitbrain, or that work only in a clone."""
 MENTION = "splitbrain fuzz"
-"""Running text that only names the command."""
+"""The README names this command in a sentence, without the arguments that it needs to run."""
 
 
 def readme_commands() -> list[str]:
