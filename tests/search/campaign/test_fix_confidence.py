@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import math
 import random
-import secrets
 from pathlib import Path
 
 import pytest
 
+from splitbrain.search.campaign import fix_confidence
 from splitbrain.search.campaign.fix_confidence import KnownFailure, known_failure, new_seeds
 from splitbrain.search.campaign.sweep import CampaignError
 
@@ -52,7 +52,7 @@ CELLS = [(k, left) for k in (1, 2, 5, 10) for left in (0.5, 0.1)]
 
 def test_new_seeds_exclude_searched_seeds(monkeypatch: pytest.MonkeyPatch) -> None:
     drawn = iter((1_000_000, 2_000_000))
-    monkeypatch.setattr(secrets, "randbelow", lambda _: next(drawn))
+    monkeypatch.setattr(fix_confidence.secrets, "randbelow", lambda _: next(drawn))
     assert new_seeds(1000, {2_000_999}) == range(3_000_000, 3_001_000)
 
 
