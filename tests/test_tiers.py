@@ -19,6 +19,7 @@ from tests.tiers import (
     budget_tables,
     format_tables,
     has_quick_tests,
+    is_slow_file,
     over_budget,
     tier_of,
 )
@@ -55,6 +56,20 @@ def test_make_test_skips_a_file_with_a_tier(source: str, is_imported: bool, tmp_
     (tmp_path / "test_x.py").write_text(source)
     assert has_quick_tests(tmp_path / "test_x.py") is is_imported
     assert has_quick_tests(tmp_path) is is_imported
+
+
+@pytest.mark.parametrize(
+    ("source", "is_skipped"),
+    [
+        ("@pytest.mark.slow\ndef test_x(): pass", False),
+        ("pytestmark = pytest.mark.moderate", False),
+        ("pytestmark = [pytest.mark.slow, needs_ptrace]", True),
+        ("pytestmark = pytest.mark.long", True),
+    ],
+)
+def test_make_test_all_skips_a_slow_file(source: str, is_skipped: bool, tmp_path: Path) -> None:
+    (tmp_path / "test_x.py").write_text(source)
+    assert is_slow_file(tmp_path / "test_x.py") is is_skipped
 
 
 def test_make_test_samples_every_area() -> None:

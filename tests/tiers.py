@@ -51,6 +51,14 @@ def has_quick_tests(path: Path) -> bool:
     return path.match("test_*.py") and not MODULE_MARKER.search(path.read_text(encoding="utf-8"))
 
 
+def is_slow_file(path: Path) -> bool:
+    """Return whether a file's ``pytestmark`` puts all its tests beyond ``make test-all``."""
+    if not path.match("test_*.py"):
+        return False
+    marker = MODULE_MARKER.search(path.read_text(encoding="utf-8"))
+    return marker is not None and marker[1] != "moderate"
+
+
 def tier_of(name: str, markers: Collection[str]) -> str:
     """Return the costliest tier among the markers of the test ``name``, or else ``quick``."""
     tier = next((tier for tier in reversed(TIERS) if tier in markers), "quick")

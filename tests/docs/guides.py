@@ -14,6 +14,7 @@ import subprocess
 from pathlib import Path
 from urllib.request import ProxyHandler, build_opener
 
+from tests.caches import share_hypothesis_constants
 from tests.docs.books import GRPC_EXAMPLE
 from tests.docs.manual import (
     PAGES,
@@ -91,6 +92,8 @@ def take(step: Step, folder: Path, environment: dict[str, str]) -> None:
     if step.text.startswith("splitbrain site "):  # it needs what an earlier --fetch downloaded
         cache = os.environ.get("XDG_CACHE_HOME", str(Path.home() / ".cache"))
         environment = {**environment, "XDG_CACHE_HOME": cache}
+    if step.text.startswith("pytest"):
+        share_hypothesis_constants(folder)
     result = shell(step.line, folder, environment)
     check_output(step.line, step.output, result, varies=bool(VARIES.search(step.text)))
     for picture in re.findall(r"^(?:plot|also): +(\S+)$", result.stdout, re.MULTILINE):

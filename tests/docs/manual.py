@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from docs.pictures import DOCS, pages
+from tests.caches import share_hypothesis_constants
 
 ROOT = DOCS.parent
 PAGES = {page.stem: page.read_text(encoding="utf-8") for page in pages() if page.stem != "api"}
@@ -119,6 +120,7 @@ def python(folder: Path, *arguments: str) -> subprocess.CompletedProcess[str]:
 
 
 def run_pytest(folder: Path, *arguments: str) -> subprocess.CompletedProcess[str]:
+    share_hypothesis_constants(folder)
     return python(folder, "-m", "pytest", "-q", "-p", "no:cacheprovider", *arguments)
 
 

@@ -7,6 +7,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+from tests.caches import share_hypothesis_constants
+
 
 def run_pytest(folder: Path, *words: str) -> subprocess.CompletedProcess[str]:
     # It would otherwise delete the temporary folders of earlier test runs, which can take a minute.
@@ -15,6 +17,7 @@ def run_pytest(folder: Path, *words: str) -> subprocess.CompletedProcess[str]:
     places = filter(None, [os.getcwd(), os.environ.get("PYTHONPATH")])
     environment = {**os.environ, "PYTHONPATH": os.pathsep.join(places), "COLUMNS": "200"}
     environment.pop("PYTEST_ADDOPTS", None)
+    share_hypothesis_constants(folder)
     return subprocess.run(
         command, cwd=folder, capture_output=True, text=True, env=environment, check=False
     )

@@ -1,0 +1,43 @@
+"""Caches for work that many tests would otherwise repeat with the same result."""
+
+from __future__ import annotations
+
+from copy import deepcopy
+from dataclasses import replace
+from functools import cache
+from pathlib import Path
+
+from splitbrain.scenarios import loader
+from tests.interpreters import ROOT
+
+HYPOTHESIS_CONSTANTS = ROOT / "build" / "hypothesis-constants"
+
+
+def parse_bundled_scenarios_once() -> None:
+    """Make the loader reuse the YAML of a bundled scenario; it still validates it each time."""
+    files = (file for folder in loader.FOLDERS.values() for file in folder.glob("*.yaml"))
+    bundled = {file.read_bytes() for file in files}
+    parse = loader._document
+    parse_once = cache(parse)
+
+    def document(data: bytes, file: str):
+        if data not in bundled:
+            return parse(data, file)
+        parsed = parse_once(data, file)
+        return replace(parsed, value=deepcopy(parsed.value))
+
+    loader._document = document
+
+
+def share_hypothesis_constants(folder: Path) -> None:
+    """Give a pytest run in ``folder`` the constants that earlier runs have collected.
+
+    Hypothesis takes an editable installation for the user's code, and parses all of it for
+    constants, which takes seconds. It caches them by the hash of each file's text. The example
+    database beside that cache is not shared.
+    """
+    link = folder / ".hypothesis" / "constants"
+    if not link.exists():
+        HYPOTHESIS_CONSTANTS.mkdir(parents=True, exist_ok=True)
+        link.parent.mkdir(exist_ok=True)
+        link.symlink_to(HYPOTHESIS_CONSTANTS)
