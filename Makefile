@@ -141,7 +141,8 @@ bench-peers: .venv-peers/.ready ## compare with happysim, simloop and SimPy; nee
 	@.venv-peers/bin/python -m benchmarks.peers $(ARGS)
 
 bench-smoke: .venv/.ready ## run each benchmark once, briefly
-	$(BIN)/python -m benchmarks --smoke
+	$(BIN)/python -c 'from benchmarks.__main__ import modules; print(*modules())' | \
+	  xargs -n 4 -P 2 $(BIN)/python -m benchmarks --smoke
 
 docs: .venv/.docs ## build the documentation into docs/_build
 	$(BIN)/sphinx-build -q -W --keep-going docs docs/_build

@@ -19,6 +19,7 @@ from benchmarks import Measurement
 from benchmarks.changes.cases import Case, read_cases
 
 SEEDS = {"broken": 300, "correct": 100}
+SMOKE = ("UnlocksOnlyOnCommit", "ResendsCommitsSooner")  # a broken class and a correct one
 _SOON = 50  # seeds
 
 
@@ -101,6 +102,6 @@ def run(smoke: bool) -> list[Measurement]:
     """Run the benchmark."""
     cases = all_cases()
     if smoke:
-        first_of_label = {case.label: case for case in reversed(cases)}
-        return summary([measure(case, 1) for case in first_of_label.values()])
+        by_name = {case.name: case for case in cases}
+        return summary([measure(by_name[name], 1) for name in SMOKE])
     return summary([measure(case, SEEDS[case.label]) for case in cases])
