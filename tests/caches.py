@@ -14,7 +14,7 @@ HYPOTHESIS_CONSTANTS = ROOT / "build" / "hypothesis-constants"
 
 
 def parse_bundled_scenarios_once() -> None:
-    """Make the loader reuse the YAML of a bundled scenario; it still validates it each time."""
+    """Cache the parsed YAML of each bundled scenario. Every load still validates the scenario."""
     files = (file for folder in loader.FOLDERS.values() for file in folder.glob("*.yaml"))
     bundled = {file.read_bytes() for file in files}
     parse = loader._document
@@ -30,7 +30,7 @@ def parse_bundled_scenarios_once() -> None:
 
 
 def share_hypothesis_constants(folder: Path) -> None:
-    """Give a pytest run in ``folder`` the constants that earlier runs have collected.
+    """Make a pytest run in ``folder`` share Hypothesis's cache of constants with other runs.
 
     Hypothesis takes an editable installation for the user's code, and parses all of it for
     constants, which takes seconds. It caches them by the hash of each file's text. The example

@@ -52,7 +52,7 @@ def has_quick_tests(path: Path) -> bool:
 
 
 def is_slow_file(path: Path) -> bool:
-    """Return whether a file's ``pytestmark`` puts all its tests beyond ``make test-all``."""
+    """Return whether a file's ``pytestmark`` begins with a tier slower than ``moderate``."""
     if not path.match("test_*.py"):
         return False
     marker = MODULE_MARKER.search(path.read_text(encoding="utf-8"))
