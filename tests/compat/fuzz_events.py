@@ -1,22 +1,26 @@
-"""Hashes the events of some seeds of each ``fuzz-*`` scenario, as release 1.0 drew them.
+"""Hashes the events of some seeds of ``fuzz-*`` and ``auto``, as a release drew them.
 
-In a checkout of that release, ``python -m tests.compat.fuzz_events`` prints `RECORDED`.
+In a checkout of 1.1, ``python -m tests.compat.fuzz_events 1.1`` prints its ``fuzz_events.json``.
 """
 
 from __future__ import annotations
 
 import hashlib
 import json
-from pathlib import Path
+import sys
+from random import Random
 from typing import Any, NamedTuple
+
+from hypothesis import given, settings
 
 import splitbrain as sb
 from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
 from splitbrain.scenarios.loader import find
 from splitbrain.scenarios.reading.drawn_configurations import validating_values_late
+from splitbrain.testing import scenarios
 from splitbrain.testing.portable import load_portable
+from tests.compat import fuzzed_classes
 
-RECORDED = Path(__file__).parent / "321c06e9" / "fuzz_events.json"
 SEEDS = (1, 2, 4)
 
 
@@ -30,9 +34,53 @@ class Search(NamedTuple):
     scenario: str
     overrides: dict[str, Any]
 
+    def runs(self, release: str | None) -> list[sb.RunResult]:
+        overrides = {**self.overrides, "release": release}
+        with validating_values_late():
+            portable = load_portable(find(self.scenario).resolve(), overrides)
+            scenario = portable or sb.load(self.scenario, **overrides)
+        return [sb.run(scenario, seed) for seed in SEEDS]
+
+
+class OwnFile(NamedTuple):
+    """The content of a user's scenario file."""
+
+    keys: dict[str, Any]
+    seeds: tuple[int, ...] = SEEDS
+
+    def runs(self, release: str | None) -> list[sb.RunResult]:
+        scenario = sb.load({**self.keys, "release": release})
+        return [sb.run(scenario, seed) for seed in self.seeds]
+
+
+class Examples(NamedTuple):
+    """The arguments of `splitbrain.testing.scenarios`."""
+
+    subject: str | type
+    keys: dict[str, Any]
+    seeds: tuple[int, ...] = SEEDS
+
+    def runs(self, release: str | None) -> list[sb.RunResult]:
+        examples = []
+
+        @settings(database=None, deadline=None)
+        @given(scenarios(self.subject, **self.keys, release=release))
+        def collect(example: dict[str, Any]) -> None:
+            examples.append(example)
+
+        # Hypothesis takes its choices from these bytes. With `derandomize`, they would also depend
+        # on the constants in every module that happens to be imported.
+        for seed in self.seeds:
+            collect.hypothesis.fuzz_one_input(Random(seed).randbytes(4096))
+        return [sb.run(example, example["seeds"][0]) for example in examples]
+
 
 def textbook(name: str) -> str:
     return f"examples.textbook.{name}"
+
+
+def own(name: str) -> str:
+    return f"{fuzzed_classes.__name__}:{name}"
 
 
 _NAMES = (
@@ -57,20 +105,59 @@ SEARCHES = {
     "portable phi": Search("fuzz-phi-accrual", {"protocol": textbook("phi_accrual:Detector")}),
     "portable gossip": Search("fuzz-gossip", {"protocol": textbook("gossip:Site")}),
 }
+_AUTO = {"nemesis": "auto", "checks": "auto"}
+_CORE = ("raft", "two-phase-commit", "gossip", "heartbeat", "phi-accrual")
+_SPARSE_CALLS = {
+    "nodes": 3,
+    "workload": [
+        {"at": "200ms", "every": "2s", "times": 5, "node": {"random": 1}, "invoke": "Census"}
+    ],
+    "checks": [{"progress": {"bound": "1s"}}],
+    "duration": "12s",
+}
+_SENDS_TO_ITSELF = {"protocol": own("Broadcaster"), "nodes": 3, "duration": "5s"}
+_MANY_SEEDS = tuple(range(1, 13))  # only some seeds have a one-way partition
+SEARCHES_1_1 = {
+    **{name: search for name, search in SEARCHES.items() if not name.startswith("positional")},
+    "fitted raft": Search("fuzz-raft", {"protocol": own("SlowRaft")}),
+    "fitted swim": Search("fuzz-swim", {"protocol": own("SlowSwim")}),
+    **{f"auto {name}": OwnFile({"protocol": name, **_AUTO}) for name in _CORE},
+    "sparse calls": OwnFile(
+        {
+            "protocol": own("Counter"),
+            **_SPARSE_CALLS,
+            "link": {"latency": "2ms..6ms"},
+            "nemesis": "auto",
+        }
+    ),
+    "sends to itself": OwnFile({**_SENDS_TO_ITSELF, "nemesis": "auto"}, _MANY_SEEDS),
+    "sends to itself, listed cuts": OwnFile(
+        {
+            **_SENDS_TO_ITSELF,
+            "faults": [
+                {"at": "1s", "for": "1s", "partition": {"from": "n1", "to": "all"}},
+                {"at": "3s", "for": "1s", "partition": {"from": "all", "to": {"random": 1}}},
+            ],
+        }
+    ),
+    "examples of a subclass": Examples("fuzz-raft", {"protocol": fuzzed_classes.SlowRaft}),
+    "examples of portable gossip": Examples("fuzz-gossip", {"protocol": textbook("gossip:Site")}),
+    "examples of sparse calls": Examples(fuzzed_classes.Counter, _SPARSE_CALLS),
+    "examples of a class": Examples(fuzzed_classes.Broadcaster, {}, _MANY_SEEDS),
+}
+SEARCHES_BY_RELEASE = {"1.0": SEARCHES, "1.1": SEARCHES_1_1}
 
 
-def digests(search: Search, release: str | None = "1.0") -> list[str]:
-    """Run each of `SEEDS`, and hash its events. A trace's own digest covers the version too."""
-    overrides = {**search.overrides, "release": release}
-    with validating_values_late():
-        portable = load_portable(find(search.scenario).resolve(), overrides)
-        scenario = portable or sb.load(search.scenario, **overrides)
+def digests(search: Search | OwnFile | Examples, release: str | None) -> list[str]:
+    """Hash the events of each run. A trace's own digest covers the version too."""
     found = []
-    for seed in SEEDS:
-        events = list(sb.run(scenario, seed).cluster.recorder.events())
+    for run in search.runs(release):
+        events = list(run.cluster.recorder.events())
         found.append(hashlib.blake2b(json.dumps(events).encode(), digest_size=8).hexdigest())
     return found
 
 
 if __name__ == "__main__":
-    print(json.dumps({name: digests(search) for name, search in SEARCHES.items()}, indent=1))
+    version = sys.argv[1]
+    searches = SEARCHES_BY_RELEASE[version]
+    print(json.dumps({name: digests(one, version) for name, one in searches.items()}, indent=1))

@@ -30,16 +30,18 @@ RELEASES = (
 """The commits of the releases that stored every kind of data, oldest first."""
 RELEASE_0_9 = "c9542188"
 RELEASE_1_0 = "321c06e9"
-ALL_RELEASES = (*RELEASES, RELEASE_0_9, RELEASE_1_0)
+RELEASE_1_1 = "4b54edea"
+ALL_RELEASES = (*RELEASES, RELEASE_0_9, RELEASE_1_0, RELEASE_1_1)
 """Since 0.9, a release has its public surface, and only the kinds of data that were new in it."""
 VERSIONS = {commit: f"0.{minor}" for minor, commit in enumerate(RELEASES, 1)}
-VERSIONS |= {RELEASE_0_9: "0.9", RELEASE_1_0: "1.0"}
+VERSIONS |= {RELEASE_0_9: "0.9", RELEASE_1_0: "1.0", RELEASE_1_1: "1.1"}
 REDUCED = {
     "6e3e0986": "75ed3dd2",
     "53a1f651": "6e3e0986",
     "4e94e5e5": "53a1f651",
     RELEASE_0_9: "4e94e5e5",
     RELEASE_1_0: RELEASE_0_9,
+    RELEASE_1_1: RELEASE_1_0,
 }
 """The releases whose folder has only what differs from that of another release."""
 UNCHANGED = "unchanged.txt"

@@ -1,18 +1,26 @@
-"""With ``release: "1.0"``, each ``fuzz-*`` scenario gives the events that it gave in 1.0."""
+"""With the key ``release``, ``fuzz-*`` and ``auto`` give the events that they gave then."""
 
 import pytest
 
-from tests.compat.fuzz_events import RECORDED, SEARCHES, digests
-from tests.compat.support import read_json
+from tests.compat.fuzz_events import SEARCHES, SEARCHES_1_1, digests
+from tests.compat.support import HERE, RELEASE_1_0, RELEASE_1_1, read_json
 
 pytestmark = pytest.mark.slow
 
+RECORDED_1_0 = read_json(HERE / RELEASE_1_0 / "fuzz_events.json")
+RECORDED_1_1 = read_json(HERE / RELEASE_1_1 / "fuzz_events.json")
 
-@pytest.mark.parametrize("name", SEARCHES)
-def test_seeds_keep_their_events(name):
-    assert digests(SEARCHES[name]) == read_json(RECORDED)[name]
+
+@pytest.mark.parametrize("name", RECORDED_1_0)
+def test_seeds_keep_the_events_of_1_0(name):
+    assert digests(SEARCHES[name], "1.0") == RECORDED_1_0[name]
+
+
+@pytest.mark.parametrize("name", RECORDED_1_1)
+def test_seeds_keep_the_events_of_1_1(name):
+    assert digests(SEARCHES_1_1[name], "1.1") == RECORDED_1_1[name]
 
 
 def test_seeds_have_other_events_without_the_key():
     name = "two-phase-commit"
-    assert digests(SEARCHES[name], release=None) != read_json(RECORDED)[name]
+    assert digests(SEARCHES[name], release=None) != RECORDED_1_0[name]

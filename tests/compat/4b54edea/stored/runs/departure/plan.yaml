@@ -1,0 +1,1 @@
+- {at: 5s, until: 7s, crash: n3}

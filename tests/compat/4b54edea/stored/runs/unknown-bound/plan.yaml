@@ -1,0 +1,1 @@
+- {at: 5s, until: 15s, crash: n3}

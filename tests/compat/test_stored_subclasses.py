@@ -1,0 +1,97 @@
+"""What 1.1 stored keeps its results: fitted scenarios, departures and seeds that end early."""
+
+from __future__ import annotations
+
+import runpy
+from pathlib import Path
+
+import pytest
+
+from splitbrain.scenarios.runs.code_digest import code_digest
+from tests.compat.support import (
+    HERE,
+    RELEASE_1_1,
+    cli_json,
+    missing,
+    read_json,
+    read_jsonl,
+    resume,
+)
+from tests.compat.tools.json_keys import key_paths
+
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.parametrize("release", [RELEASE_1_1]),
+    pytest.mark.usefixtures("stored"),
+]
+
+# These fields of a row follow from its seed's draws and events.
+RESULTS = ("seed", "verdict", "drawn", "nemesis", "faults", "delivered", "handled", "states")
+
+
+def results(rows):
+    return [{key: row[key] for key in RESULTS if key in row} for row in rows]
+
+
+@pytest.mark.parametrize("run", ["fitted", "departure", "ends-early", "unknown-bound"])
+def test_run_replays_with_its_verdict(run):
+    replay = cli_json(f"replay runs/{run}")
+    assert replay["outcome"] in ("identical", "same-events")
+    assert replay["verdict"] == read_json(f"runs/{run}/result.json")["verdict"]
+
+
+def test_stored_failure_is_shrunk_again():
+    result = cli_json("shrink runs/departure --runs 2")
+    assert result["kind"] == "eventually-perfect"
+
+
+def test_regression_test_fails_on_its_bug(stored, monkeypatch):
+    monkeypatch.syspath_prepend(stored)
+    names = runpy.run_path("runs/departure/minimal/test_minimal.py")
+    with pytest.raises(AssertionError, match="eventually-perfect"):
+        names["test_minimal"]()
+
+
+@pytest.mark.parametrize("campaign", ["fitted-failing", "needs"])
+def test_fixed_finds_the_stored_failure_again(campaign):
+    rows = read_jsonl(f"campaigns/{campaign}/seeds.jsonl")
+    first = next(row for row in rows if row["verdict"] == "violated")
+    result = cli_json(f"fixed campaigns/{campaign} --workers 1")
+    assert (result["verdict"], result["seed"]) == ("fails", first["seed"])
+    assert not result["scenario_changed"]
+    now, before = result["failures"][0], first["failures"][0]
+    assert (now["kind"], now["time_us"]) == (before["kind"], before["time_us"])
+
+
+def test_fixed_confirms_a_fix_of_a_class_with_its_own_defaults():
+    source = Path("changed.py")
+    source.write_text(source.read_text().replace("IS_FIXED = False", "IS_FIXED = True"))
+    code_digest.cache_clear()  # it may know the class as an earlier test loaded it
+    result = cli_json("fixed campaigns/fitted-failing --workers 1")
+    assert (result["verdict"], result["scenario_changed"]) == ("passes", False)
+
+
+def test_fitted_campaign_is_shrunk():
+    found = cli_json("shrink campaigns/fitted-failing --runs 1")
+    stored = read_json("campaigns/fitted-failing/summary.json")["failures"]
+    assert len(found["results"]) == len(stored) > 0
+
+
+@pytest.mark.parametrize(
+    ("campaign", "scenario"), [("fitted", "changed:SlowRaft"), ("ends-early", "ends-early.yaml")]
+)
+def test_interrupted_campaign_continues_with_the_results_that_the_release_had(campaign, scenario):
+    folder = Path("campaigns", campaign)
+    rows = read_jsonl(folder / "seeds.jsonl")
+    lines = (folder / "seeds.jsonl").read_bytes().splitlines(keepends=True)
+    (folder / "seeds.jsonl").write_bytes(b"".join(lines[:-1]))
+    resumed = resume(f"fuzz {scenario} --seeds 1..{len(rows)} --set release=1.1", folder)
+    assert resumed["seeds"]["done"] == len(rows)
+    assert results(read_jsonl(folder / "seeds.jsonl")) == results(rows)
+
+
+def test_json_output_keeps_its_keys(release):
+    for command, keys in read_json(HERE / release / "json_keys.json").items():
+        # A stored run names its release itself.
+        option = "" if command.startswith("explain") else " --set release=1.1"
+        assert missing(keys, {*key_paths(cli_json(command + option))}) == [], command
