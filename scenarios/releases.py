@@ -11,11 +11,14 @@ stay. ``docs/compatibility.md`` describes each case:
 
 * ``converged`` and ``jobs``: `Release.allows_for_unfinished_work`, `Release.allows_for_spreading`
 * ``recovers``: `Release.extends_runs`, `Release.judges_end_of_recovery`,
-  `Release.recovers_from_actual_end`, `Release.demands_service`, `Release.widens_search`
+  `Release.recovers_from_actual_end`, `Release.demands_service`,
+  `Release.demands_service_with_unusual_settings`, `Release.forbids_constant_refusal`,
+  `Release.reads_back_transactions`
 * ``progress``: `Release.checks_retries_only_if_generated`
 * ``raft-logs``: `Release.places_restarted_lists`
 * the checks that ``auto`` chooses: `Release.demands_service`, `Release.fits_activity_to_faults`,
-  `Release.widens_search`
+  `Release.allows_for_clocks`, `Release.checks_unknown_bounds`,
+  `Release.checks_leases_under_drift`
 * every check with a deadline: `Release.ends_all_losses`
 * the rule that a listed fault must have an effect: `Release.keeps_repeating_entries`
 
@@ -288,19 +291,83 @@ class Release(NamedTuple):
         return self >= (1, 0)
 
     @property
-    def widens_search(self) -> bool:
-        """Whether ``fuzz-*`` has its aimed cases and deals its draws.
+    def draws_aimed_cases(self) -> bool:
+        """Whether ``fuzz-*`` has aimed cases, and longer bounds for a detector's subclass."""
+        return self >= (1, 1)
 
-        It then also follows a subclass's defaults, and gives a detector's subclass longer bounds.
-        There and under ``checks: auto``, a subclass must not always refuse a type of operation.
-        A subclass of Raft owes service with unusual settings too, such as learners.
-        The clients that ``checks: auto`` assumes allow for slow disks and nodes.
-        Two-phase commit gets two writes on a shard, is read back, and must stop resending.
-        Most generated runs of a replicated log end early, and a supposition's other faults end
-        with its wait. The bounds of ``auto`` allow for drift, and gossip's for an offset.
-        Where it knows no bound, it checks a guarantee with ``bound: unknown``. It checks lease
-        reads if the clocks drift no more than the lease allows for.
-        """
+    @property
+    def deals_draws(self) -> bool:
+        """Whether ``fuzz-*`` deals an entry's values to the seeds like cards from a deck."""
+        return self >= (1, 1)
+
+    @property
+    def omits_switched_off_calls(self) -> bool:
+        """Whether ``fuzz-*`` never calls an operation whose ``workload`` entries are all off."""
+        return self >= (1, 1)
+
+    @property
+    def uses_class_defaults(self) -> bool:
+        """Whether a subclass's own defaults win over the parameters of ``fuzz-*`` and ``auto``."""
+        return self >= (1, 1)
+
+    @property
+    def ends_runs_early(self) -> bool:
+        """Whether a generated run of a replicated log may end once its checks are decided."""
+        return self >= (1, 1)
+
+    @property
+    def ends_faults_with_wait(self) -> bool:
+        """Whether the generated faults that outlast a supposition's wait end with it instead."""
+        return self >= (1, 1)
+
+    @property
+    def forbids_constant_refusal(self) -> bool:
+        """Whether ``recovers`` fails a subclass that always refuses a type of operation."""
+        return self >= (1, 1)
+
+    @property
+    def repeats_expired_calls(self) -> bool:
+        """Whether the probe of ``recovers`` repeats a call that met an expired session."""
+        return self >= (1, 1)
+
+    @property
+    def demands_service_with_unusual_settings(self) -> bool:
+        """Whether a subclass of Raft owes service with unusual settings too, such as learners."""
+        return self >= (1, 1)
+
+    @property
+    def reads_back_transactions(self) -> bool:
+        """Whether two-phase commit is read back after the faults, and must stop resending."""
+        return self >= (1, 1)
+
+    @property
+    def writes_twice_on_shard(self) -> bool:
+        """Whether the transactions that ``checks: auto`` assumes write two keys of a shard."""
+        return self >= (1, 1)
+
+    @property
+    def allows_for_slow_servers(self) -> bool:
+        """Whether the clients that ``checks: auto`` assumes wait for slow disks and nodes."""
+        return self >= (1, 1)
+
+    @property
+    def allows_for_clocks(self) -> bool:
+        """Whether the bounds of ``checks: auto`` allow for drift, and gossip's for an offset."""
+        return self >= (1, 1)
+
+    @property
+    def allows_for_further_hops(self) -> bool:
+        """Whether the bound of ``checks: auto`` for gossip grows with the hops between nodes."""
+        return self >= (1, 1)
+
+    @property
+    def checks_unknown_bounds(self) -> bool:
+        """Whether ``checks: auto`` uses ``bound: unknown`` where it can derive no bound."""
+        return self >= (1, 1)
+
+    @property
+    def checks_leases_under_drift(self) -> bool:
+        """Whether ``checks: auto`` checks lease reads if the lease allows for the clocks' drift."""
         return self >= (1, 1)
 
 

@@ -77,7 +77,7 @@ class OwedTransactions:
     """
 
     def __init__(self, run: RunResult, *, merges: bool = False) -> None:
-        self._reads_back = run.scenario.release.widens_search
+        self._reads_back = run.scenario.release.reads_back_transactions
         self._increment = 1 if merges else 0  # only a change shows whether a write was applied
         self._cluster: Cluster = run.cluster
         self._damage = Damage.at(run, run.end_us, lasting_records(run))

@@ -147,7 +147,7 @@ def find_core(run: RunResult, damage: Damage) -> Core | Exemption:
         return Exemption(why)
     is_controlled = control.state == "is-control" or has_control(scenario)
     if why := next(unusual_settings(run), ""):
-        is_demanded = is_controlled and scenario.release.widens_search
+        is_demanded = is_controlled and scenario.release.demands_service_with_unusual_settings
         return _core_with_unusual_settings(run, damage) if is_demanded else Exemption(why)
     core = reachable_majority(run, damage)
     if isinstance(core, Exemption) or is_controlled:

@@ -112,8 +112,8 @@ def _choose(
 
 
 def _had_no_bound(guarantee: Guarantee, draft: Scenario, conditions: Conditions) -> bool:
-    """Return whether these clocks allow a bound only with `Release.widens_search`."""
-    if not draft.release.widens_search:
+    """Return whether these clocks allow a bound only with `Release.allows_for_clocks`."""
+    if not draft.release.allows_for_clocks:
         return False
     if guarantee.check == "delivered-to-all":
         return bool(conditions.unsteady_clocks)

@@ -44,7 +44,7 @@ def raft_traffic(scenario: Scenario, conditions: Conditions) -> dict[str, Any]:
     """Return the section ``traffic`` for Raft."""
     # A write takes two round trips.
     write_us = 8 * conditions.network.slowest_us
-    if scenario.release.widens_search:
+    if scenario.release.allows_for_slow_servers:
         write_us += _time_in_servers_us(scenario)
     timeout_us = max(100 * MS, write_us)
     think = format_roughly(max(_THINK_US, scenario.duration_us // _MAX_REQUESTS))

@@ -33,4 +33,4 @@ def _will_be_read_back(scenario: Scenario) -> bool:
     """Return whether the listed checks leave the late transactions of ``auto`` switched on."""
     tolerates = parameters_of(scenario).get("tolerates", AUTO)
     is_on = tolerates == AUTO and recovers.listed_bound_us(scenario) != recovers.OFF
-    return scenario.release.widens_search and is_on
+    return scenario.release.reads_back_transactions and is_on

@@ -137,7 +137,7 @@ def conditions_of(scenario: Scenario) -> Conditions:
         unsteady_clocks=unsteady_clocks,
         has_clock_faults=_lists_clock_fault(scenario) or _nemesis_changes_clocks(scenario),
         unmodelled=why_unmodelled(),
-        unmodelled_for_gossip=why_unmodelled(allows_offsets=scenario.release.widens_search),
+        unmodelled_for_gossip=why_unmodelled(allows_offsets=scenario.release.allows_for_clocks),
         unmodelled_for_detector=why_unmodelled(allows_offsets=is_local, is_local=is_local),
         endless=next(_endless_faults(scenario), ""),
         lossy=next(_lasting_losses(scenario, summary), ""),
@@ -384,7 +384,7 @@ def _nemesis_changes_clocks(scenario: Scenario) -> bool:
 
 def _tolerated_drift_ppm(scenario: Scenario) -> int:
     drift_ppm = total_drift_ppm(scenario, scenario.faults)
-    return drift_ppm if scenario.release.widens_search and drift_ppm <= MAX_DRIFT_PPM else 0
+    return drift_ppm if scenario.release.allows_for_clocks and drift_ppm <= MAX_DRIFT_PPM else 0
 
 
 def _unmodelled_settings(
@@ -414,7 +414,7 @@ def _unmodelled_settings(
 def _unmodelled_clocks(scenario: Scenario, *, allows_offsets: bool) -> Iterator[str]:
     # A drift changes how long a timer takes, even for a process that never reads its clock.
     if total_drift_ppm(scenario, scenario.faults) > _tolerated_drift_ppm(scenario):
-        limit_ppm = MAX_DRIFT_PPM if scenario.release.widens_search else 0
+        limit_ppm = MAX_DRIFT_PPM if scenario.release.allows_for_clocks else 0
         yield Reason.DRIFT(ppm=limit_ppm)
     if not spec_of(scenario.kinds.classes[0]).clock:
         return
@@ -422,7 +422,7 @@ def _unmodelled_clocks(scenario: Scenario, *, allows_offsets: bool) -> Iterator[
         if fault.affects == "clock" and not isinstance(fault, f.ClockDrift):
             yield Reason.FAULT(fault=name_fault(fault))
     has_offsets = any(offset_us for offset_us, _ in scenario.clocks.values())
-    is_refused = has_offsets if scenario.release.widens_search else bool(scenario.clocks)
+    is_refused = has_offsets if scenario.release.allows_for_clocks else bool(scenario.clocks)
     if is_refused and not allows_offsets:
         yield Reason.OFFSET()
     if _nemesis_changes_clocks(scenario):

@@ -131,7 +131,7 @@ def _visible_check(
 
     A detector ``is_hasty`` if its timeout can be too short for a heartbeat that is on time.
     """
-    if conditions.byzantine or not scenario.release.widens_search:
+    if conditions.byzantine or not scenario.release.checks_unknown_bounds:
         return ""
     has_crash = bool(conditions.max_down or conditions.nemesis_us)
     outage_us = _longest_outage_us(scenario)

@@ -33,11 +33,13 @@ def gossip_guarantees(scenario: Scenario, site: Any, conditions: Conditions) -> 
     )
     cycle_us = site.period_us + 2 * conditions.network.slowest_us
     cycles = _cycles_to_spread(site, len(scenario.nodes), conditions)
-    if scenario.release.widens_search:
+    if scenario.release.allows_for_clocks:
         cycles += min(cycles, _cycles_lost_to_offsets(scenario, site))
+    if scenario.release.allows_for_further_hops:
         cycles += _CYCLES_PER_HOP * _further_hops(scenario)
     yield Guarantee("delivered-to-all", cycles * cycle_us, unless, lacks_only_bound=not ruled_out)
-    if not ruled_out and scenario.release.widens_search and not is_bundled_protocol(type(site)):
+    is_subclass = not is_bundled_protocol(type(site))
+    if not ruled_out and is_subclass and scenario.release.forbids_constant_refusal:
         yield Guarantee("recovers", options={"may_refuse": []})
 
 

@@ -90,7 +90,7 @@ def _why_leases_may_fail(scenario: Scenario, options: Any, conditions: Condition
         isinstance(fault, Restart) and fault.parameters is not None for fault in scenario.faults
     )
     # Without traffic the check could find no operation, and make a passing run inconclusive.
-    is_checkable = scenario.release.widens_search and scenario.traffic is not None
+    is_checkable = scenario.release.checks_leases_under_drift and scenario.traffic is not None
     if conditions.has_clock_faults or has_mixed_options or not is_checkable:
         return Reason.LEASES(clocks=conditions.unsteady_clocks)
     clocks = (scenario.clocks.get(node, (0, 0)) for node in scenario.nodes)

@@ -131,7 +131,7 @@ def _complete(written: Raw, data: Raw, profile: Profile, source: Path | None) ->
 def _idles_after_faults(draft: Scenario, profile: Profile) -> bool:
     """Return whether ``nemesis: auto`` keeps clients busy until the deadlines have passed."""
     has_clients = profile.activity_key == "traffic"
-    return has_clients and draft.nemesis == AUTO and draft.release.widens_search
+    return has_clients and draft.nemesis == AUTO and draft.release.ends_runs_early
 
 
 def _check_implied_size(written: Raw) -> None:

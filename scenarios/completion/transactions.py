@@ -62,7 +62,7 @@ def transaction_workload(scenario: Scenario, conditions: Conditions) -> list[Raw
     else:
         workload += _contending(participants, last_us)
         schedules = [_series(0, last_us, _FREQUENT), *_aimed(scenario, conditions)]
-    shared = ("w", "x") if scenario.release.widens_search else ("x",)
+    shared = ("w", "x") if scenario.release.writes_twice_on_shard else ("x",)
     call = _increment(coordinator, participants, *shared)
     return workload + [times | call for times in schedules]
 

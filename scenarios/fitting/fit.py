@@ -65,7 +65,7 @@ def _users_subclass(raw: Raw, changed: Raw) -> type | None:
         cls = resolve(changed["protocol"]).cls
     except FieldError:  # the loader reports it
         return None
-    if not release.widens_search or is_bundled_protocol(cls):
+    if not release.uses_class_defaults or is_bundled_protocol(cls):
         return None
     return cls if bundled_base(cls) is resolve(raw["protocol"]).cls else None
 

@@ -78,7 +78,7 @@ def _keys_set_by_class(raw: Mapping[str, Any]) -> list[str]:
         cls = resolve(raw.get("protocol")).cls
     except FieldError:  # the loader reports it
         return []
-    return [default.key for default in class_defaults(cls)] if release.widens_search else []
+    return [default.key for default in class_defaults(cls)] if release.uses_class_defaults else []
 
 
 PROFILES = (

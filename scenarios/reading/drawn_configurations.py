@@ -188,7 +188,7 @@ class _ConfigurationSpace:
         # of a parameter select the same stream.
         stream = f"draw/{self._stream_name(name)}"
         dealing = self.base.raw["draw"].get(DEALING)
-        if dealing and self.base.release.widens_search and name not in dealing["except"]:
+        if dealing and self.base.release.deals_draws and name not in dealing["except"]:
             return dealt(stream, count, seed)
         return int(Streams(seed)[stream].random() * count)
 

@@ -129,7 +129,7 @@ def _is_off(path: str, value: object) -> bool:
 def _without_later_entries(raw: Raw, release: object) -> Raw:
     """Remove the entries that ``fuzz-*`` gained after the scenario's release."""
     with suppress(FieldError):  # the loader reports it
-        if not parse_release(CURRENT if release is None else release).widens_search:
+        if not parse_release(CURRENT if release is None else release).draws_aimed_cases:
             raw = _without_late_transactions(raw)
             raw.pop(ENDS_EARLY, None)
             for name in (*AIMED_ENTRIES, DEALING):

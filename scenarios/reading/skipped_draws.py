@@ -44,7 +44,7 @@ def applicable_dimensions(scenario: Scenario) -> dict[str, Dimension]:
     dimensions = parse_draw(scenario.raw.get("draw"))
     if _KEEP_ALIVE in dimensions and not _draws_keep_alive(scenario):
         del dimensions[_KEEP_ALIVE]
-    if not scenario.release.widens_search:
+    if not scenario.release.draws_aimed_cases:
         dimensions = {name: one for name, one in dimensions.items() if name not in AIMED_ENTRIES}
     if _has_only_bundled_classes(scenario):
         dimensions.pop(SUBCLASS_SLACK, None)

@@ -20,7 +20,7 @@ from splitbrain.scenarios.traffic.spec import WorkItem
 def switched_off_operations(base: Scenario) -> set[str]:
     """Return the operations that are off in a scenario before any seed has drawn from it."""
     is_bundled = WHEN_OFF in (base.raw.get("draw") or ())
-    if not (is_bundled and base.release.widens_search):
+    if not (is_bundled and base.release.omits_switched_off_calls):
         return set()
     called = {item.invoke for item in base.workload if not _is_off(item)}
     return {item.invoke for item in base.workload} - called

@@ -357,7 +357,7 @@ class RecoveryProbe(Experiment):
         run.stop_faults_and_invariants()
         cluster.on_complete.append(note)
         load = LightLoad(cluster, wanted, deadline_us, is_steady=self._is_for_relapse)
-        if run.scenario.release.widens_search:
+        if run.scenario.release.repeats_expired_calls:
             load.repeat_expired_calls()
         try:
             while cluster.now < deadline_us and not (stops_early and is_settled()):
