@@ -4,6 +4,7 @@ A stored run or campaign names the version that wrote it. `as_stored_by` turns t
 scenario key ``release``, which then travels with the scenario: to a campaign's workers, through the
 shrinker, and into the files that they write. Code that changes what a seed produces asks
 ``scenario.release`` through a property of its own, so that this module lists all such changes.
+A new kind of fault needs none, because its row in ``sim/faults/nemesis_kinds.py`` names a release.
 
 A correction of a verdict, a metric or a text gets no property, because a wrong result is not worth
 repeating. Some existing properties do change the verdict of a run with the same events, and they
@@ -101,11 +102,6 @@ class Release(NamedTuple):
         return self >= (0, 6)
 
     @property
-    def slows_threads(self) -> bool:
-        """Whether ``nemesis: auto`` makes the preemptions of threads longer and more frequent."""
-        return self >= (0, 6)
-
-    @property
     def draws_late_duplicates(self) -> bool:
         """Whether ``nemesis: auto`` delivers copies of messages several faults later."""
         return self >= (0, 6)
@@ -172,11 +168,6 @@ class Release(NamedTuple):
     @property
     def allows_for_spreading(self) -> bool:
         """Whether ``converged`` is inconclusive soon after the last update or fault."""
-        return self >= (0, 7)
-
-    @property
-    def tears_aimed_writes(self) -> bool:
-        """Whether ``nemesis: auto`` cuts the power at a write, and adds a last restart."""
         return self >= (0, 7)
 
     @property

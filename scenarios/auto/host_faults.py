@@ -118,14 +118,13 @@ class HostFaults:
             and any(spec_of(cls).clock for cls in scenario.kinds.classes),
             "disks": may_slow_down and model.is_asynchronous and self._writers(files=False),
             "files": model.assumptions.max_failures != 0 and self._crash_targets,
-            "threads": scenario.release.slows_threads and model.is_asynchronous and self._threaded,
+            "threads": model.is_asynchronous and self._threaded,
         }
         holds["connections"] = self.pilot.has_connections
-        is_aimed = holds["files"] and model.assumptions.max_fsync
-        holds["aimed crashes"] = is_aimed and scenario.release.tears_aimed_writes
+        holds["aimed crashes"] = holds["files"] and model.assumptions.max_fsync
         holds["power losses"] = holds["aimed crashes"] and self._crash_modes() - {"kill"}
         holds["lone writer"] = holds["aimed crashes"] and len(self._crash_targets) == 1
-        return {name: auto.enabled_by for name, auto in AUTO_KINDS.items() if holds.get(auto.needs)}
+        return {auto.name: auto.enabled_by for auto in model.fault_kinds if holds.get(auto.needs)}
 
     def not_tried(self) -> dict[str, list[str]]:
         """Map each kind that could affect the system, but is off, to the assumptions it lacks."""

@@ -353,7 +353,7 @@ def _byzantine_faults(scenario: Scenario, links: Iterable[LinkSpec | None]) -> I
             yield Reason.CORRUPTION()
     if isinstance(nemesis := scenario.nemesis, NemesisSpec):
         for name, _ in nemesis.kind_names_and_options:
-            for kind in find_kinds_by_name(name):
+            for kind in find_kinds_by_name(name, release=nemesis.release):
                 is_drawn = nemesis.mode == "safety" or not kind.harm
                 if is_drawn and kind.name in _BYZANTINE_KINDS:
                     yield Reason.BYZANTINE_NEMESIS(kind=kind.name)

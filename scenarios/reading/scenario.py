@@ -166,7 +166,7 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
     )
     values["workload"] = fields.read_optional("workload", parse_calls, ())
     values["faults"] = _read_faults(fields, context, release)
-    values["nemesis"] = _read_nemesis(fields, context)
+    values["nemesis"] = _read_nemesis(fields, context, release)
     parse_model = partial(parse_assumptions, kinds=tuple(kinds.named if kinds else ()))
     values["assumptions"] = fields.read_optional("assumptions", parse_model, {})
     _check_names(fields, kinds, values["checks"])
@@ -522,12 +522,15 @@ def _is_certain(error: FieldError, context: _ParseContext) -> bool:
     return context.topology is not None or not any(domain in keys for domain in DOMAINS)
 
 
-def _read_nemesis(fields: Fields, context: _ParseContext) -> NemesisSpec | Literal["auto"] | None:
+def _read_nemesis(
+    fields: Fields, context: _ParseContext, release: Release
+) -> NemesisSpec | Literal["auto"] | None:
     if fields.value.get("nemesis") is None:
         return None
     if fields.value["nemesis"] == AUTO:
         return AUTO
-    spec = fields.read_optional("nemesis", _fault_context(context).parse_nemesis, None)
+    parse = _fault_context(context).parse_nemesis
+    spec = fields.read_optional("nemesis", lambda one: replace(parse(one), release=release), None)
     if spec is not None and context.nodes is not None and context.topology is not None:
         fields.read_or_record_error("nemesis", lambda _: _check_nemesis(spec, context))
     return spec

@@ -13,7 +13,7 @@ from typing import Any, Literal, cast, get_args
 
 from splitbrain.protocols.values import MS
 from splitbrain.sim.faults.faults import NAMES
-from splitbrain.sim.faults.nemesis_kinds import KINDS, PERMANENT_CRASH, Kind
+from splitbrain.sim.faults.nemesis_kinds import KINDS, NEWEST, PERMANENT_CRASH, Kind, Version
 from splitbrain.sim.faults.nemesis_options import NO_OPTIONS, KindOptions, parse_kinds
 from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.faults.targets import PlanScope
@@ -62,6 +62,7 @@ class NemesisSpec:
             limit, only these roles can be crashed or paused.
         interval_us: If set, each type of fault is on and off in turn, as in Jepsen, for this long
             on average. `budget` does not apply.
+        release: The scenario's release. Newer kinds are generated only if `kinds` names them.
     """
 
     stop_us: int
@@ -76,6 +77,7 @@ class NemesisSpec:
     options: tuple[KindOptions, ...] = ()
     max_permanent: int | None = None
     interval_us: int | None = None
+    release: Version = NEWEST
 
     def __post_init__(self) -> None:
         errors = [
@@ -114,7 +116,7 @@ class NemesisSpec:
                 known_names = dict.fromkeys((*FAULT_KEYWORDS, *KINDS))
                 yield unknown_name_error(name, known_names, "a kind of fault", path)
                 continue
-            kinds = find_kinds_by_name(name)
+            kinds = find_kinds_by_name(name, release=self.release)
             can_heal = any(_is_healable_kind(kind) for kind in kinds)
             if self.mode == "liveness" and not can_heal:
                 why = "; ".join(dict.fromkeys(kind.harm for kind in kinds))
@@ -127,7 +129,7 @@ class NemesisSpec:
     def _find_errors_in_options(self, name: str, options: KindOptions) -> Iterable[FieldError]:
         kinds = [
             kind
-            for kind in find_kinds_by_name(name)
+            for kind in find_kinds_by_name(name, release=self.release)
             if self.mode == "safety" or _is_healable_kind(kind)
         ]
         for key, given in options.to_value().items():
@@ -172,7 +174,8 @@ class NemesisSpec:
     @property
     def kind_names_and_options(self) -> list[tuple[str, KindOptions]]:
         """The names of the fault kinds that the nemesis may generate, each with its options."""
-        names = self.kinds or FAULT_KEYWORDS
+        known = (kind.keyword for kind in KINDS.values() if kind.since <= self.release)
+        names = self.kinds or tuple(dict.fromkeys(known))
         return list(zip(names, self.options or [NO_OPTIONS] * len(names), strict=True))
 
     @property
@@ -229,7 +232,7 @@ class NemesisSpec:
         return {key: setting for key, setting in value.items() if setting is not None}
 
 
-def nemesis_from_plan(plan: Plan, nodes: int) -> NemesisSpec:
+def nemesis_from_plan(plan: Plan, nodes: int, release: Version = NEWEST) -> NemesisSpec:
     """Derive a nemesis with the same fault count, fault types and time span as ``plan``.
 
     At most a minority of the ``nodes`` is down at once. Raises FieldError if the nemesis supports
@@ -246,21 +249,29 @@ def nemesis_from_plan(plan: Plan, nodes: int) -> NemesisSpec:
         budget=max(2, len(plan.faults)),
         kinds=tuple(keywords),
         max_down=max(1, (nodes - 1) // 2),
+        release=release,
     )
 
 
-def find_kinds_by_name(name: str, options: KindOptions = NO_OPTIONS) -> list[Kind]:
+def find_kinds_by_name(
+    name: str, options: KindOptions = NO_OPTIONS, *, release: Version = NEWEST
+) -> list[Kind]:
     """Return the fault kinds that match a name and support the given ``options``.
 
     The name is either specific, such as ``partition:ring``, or general, such as ``partition``.
+    A general name selects the variants of ``release``, or its first ones if the name is newer.
     """
-    keys = options.to_value()
-    kinds = []
-    for kind in KINDS.values():
-        is_selected = name == kind.name or (name == kind.keyword and not kind.base)
-        if is_selected and all(kind.accepts_option(key) for key in keys):
-            kinds.append(replace(kind, options=options))
-    return kinds
+    named = [
+        kind
+        for kind in KINDS.values()
+        if name == kind.name or (name == kind.keyword and not kind.base)
+    ]
+    release = max(release, min((kind.since for kind in named), default=release))
+    return [
+        replace(kind, options=options)
+        for kind in named
+        if kind.since <= release and all(map(kind.accepts_option, options.to_value()))
+    ]
 
 
 def _is_healable_kind(kind: Kind) -> bool:

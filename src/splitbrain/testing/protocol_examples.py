@@ -16,9 +16,10 @@ from splitbrain.scenarios.model import AUTO, has_auto
 from splitbrain.scenarios.process.node_kinds import parse_kinds
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.reading.overrides import with_overrides
+from splitbrain.scenarios.releases import CURRENT, KEY, parse_release
 from splitbrain.sim.faults.plan import serialize_plan
 from splitbrain.sim.testing.arguments import has_strategy
-from splitbrain.sim.testing.fault_strategies import fault_plans, max_time_of_strategy
+from splitbrain.sim.testing.fault_strategies import max_time_of_strategy, plans_of_release
 from splitbrain.sim.testing.hypothesis_internals import draw_keep
 from splitbrain.sim.testing.strategies import LATENCIES, LOSSES, Nodes, Raw, is_from_networks
 from splitbrain.sim.units import format_duration, parse_duration
@@ -85,7 +86,10 @@ class ProtocolExamples:
             assumed = auto.with_assumed_link(raw) if has_default_link else raw
             return auto.add_to(assumed, seed, draw)
         except ScenarioError:  # the test may complete the scenario; if not, `check` reports this
-            plans = fault_plans(_node_ids(raw["protocol"], raw["nodes"]), until=until_us)
+            release = CURRENT
+            with suppress(FieldError):  # if the key is missing or invalid
+                release = parse_release(raw.get(KEY))
+            plans = plans_of_release(release, _node_ids(raw["protocol"], raw["nodes"]), until_us)
             return {**raw, "faults": [*raw["faults"], *serialize_plan(draw(plans))]}
 
     def _require_time(self, duration: str) -> None:

@@ -8,8 +8,8 @@ import pytest
 import splitbrain as sb
 from splitbrain.scenarios.auto.departures import departures
 from splitbrain.scenarios.auto.generator import auto_settings
-from splitbrain.scenarios.releases import Release
 from splitbrain.sim.faults.faults import Crash, Disk
+from splitbrain.sim.faults.nemesis_kinds import AUTO_KINDS
 from tests.scenarios.auto.auto_scenarios import PROGRAM
 
 NEW_KINDS = {"power-loss", "last-restart", "disk-only"}
@@ -24,7 +24,9 @@ def plans(scenario, seeds=range(24)):
 
 
 def plans_without_the_draws(scenario, seeds=range(24)):
-    with patch.object(Release, "tears_aimed_writes", False):
+    with patch.dict(AUTO_KINDS):
+        for kind in NEW_KINDS:
+            del AUTO_KINDS[kind]
         return plans(scenario, seeds)
 
 
