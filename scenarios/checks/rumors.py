@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import fields, replace
 from typing import TYPE_CHECKING
 
@@ -18,6 +18,7 @@ from splitbrain.scenarios.checks.definition import Parameters
 from splitbrain.sim.check import gossip
 from splitbrain.sim.check.evidence import Evidence, to_trace_form
 from splitbrain.sim.check.result import Discarded, Result, Violated
+from splitbrain.sim.check.suspicion_timeline import Span
 from splitbrain.sim.units import format_duration
 
 if TYPE_CHECKING:
@@ -26,11 +27,14 @@ if TYPE_CHECKING:
 
 
 def check_delivery(run: RunResult, p: Parameters) -> Result | dict[str, Result]:
-    """Check that each rumor reaches every correct node in time."""
+    """Check that each rumor reaches every correct node in time, unless a crash has taken it."""
     downs = down_times(run)
     stable_us = stable_from(run)
     results: dict[str, Result] = {}
-    for rumor, informed in rumor_arrivals(run).items():
+    arrivals = rumor_arrivals(run)
+    for rumor, informed in arrivals.items():
+        if _died_with_its_holders(run, informed, p["bound_us"], downs, stable_us):
+            continue
         published_us = min(at_us for at_us, _ in informed)
         result = gossip.check_eventual_delivery(
             informed,
@@ -43,20 +47,56 @@ def check_delivery(run: RunResult, p: Parameters) -> Result | dict[str, Result]:
         if isinstance(result, Violated):
             result = _with_publication(result, run, rumor)
         results[rumor] = result
-    unlearned = unlearned_publications(run, results)
+    unlearned = unlearned_publications(run, arrivals)
     for publication in unlearned:
         if _had_time_to_spread(run, publication, p["bound_us"]):
             result = _check_unlearned(run, publication, p["bound_us"])
             results.setdefault(_rumor_of(publication), result)
     if not results:
         why = "no rumor was published, so there is no delivery to check"
-        if unlearned:
+        if arrivals:
+            why = (
+                "no node that stays up has learned a rumor, so no delivery is due; publish one at "
+                "such a node"
+            )
+        elif unlearned:
             why = "each rumor's source crashed before it could pass it on, so no delivery is due"
         return Evidence().lacks(gossip.DELIVERY, why)
     if len(results) > 1:
         return results
     (only_result,) = results.values()
     return only_result
+
+
+def _died_with_its_holders(
+    run: RunResult,
+    informed: Sequence[tuple[int, str]],
+    bound_us: int,
+    downs: Mapping[str, Sequence[Span]],
+    stable_us: int,
+) -> bool:
+    """Return whether all nodes that learned a rumor crashed for good before they could spread it.
+
+    No protocol can deliver a rumor whose source is cut off, and then dies. But a node that had the
+    rumor for a whole bound without a fault should have passed it on.
+    """
+    if stable_us >= run.end_us:  # the faults are not over, so a node that is down may still return
+        return False
+    for learned_us, node in informed:
+        if run.cluster.nodes[node].up:
+            return False
+        crashes_us = [crash_us for crash_us, _ in downs[node]]
+        if max(crashes_us, default=0) >= _calm_from_us(run, learned_us, bound_us) + bound_us:
+            return False
+    return True
+
+
+def _calm_from_us(run: RunResult, from_us: int, bound_us: int) -> int:
+    """Return when the first whole bound without a fault begins, at or after ``from_us``."""
+    for fault in sorted(awaited_faults(run), key=lambda fault: fault.began_us):
+        if fault.began_us < from_us + bound_us:
+            from_us = max(from_us, run.end_us if fault.over_us is None else fault.over_us)
+    return from_us
 
 
 def _rumor_of(publication: OperationRecord) -> str:
@@ -96,10 +136,7 @@ def _had_time_to_spread(run: RunResult, publication: OperationRecord, bound_us: 
 
     A source may queue a rumor in memory, and emit ``Learned`` only when it comes to spread it.
     """
-    calm_from_us = publication.completed_us or 0
-    for fault in sorted(awaited_faults(run), key=lambda fault: fault.began_us):
-        if fault.began_us < calm_from_us + bound_us:
-            calm_from_us = max(calm_from_us, run.end_us if fault.over_us is None else fault.over_us)
+    calm_from_us = _calm_from_us(run, publication.completed_us or 0, bound_us)
     crashes_us = (crash_us for crash_us, _ in down_times(run)[publication.node])
     return not any(publication.invoked_us <= at < calm_from_us + bound_us for at in crashes_us)
 

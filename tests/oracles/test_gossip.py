@@ -26,17 +26,31 @@ def published(runs):
     return [run for run in runs if run.learned]
 
 
+def first_calm_bound_end(run, since):
+    """The end of the first period after `since` that is as long as the bound, and has no fault."""
+    bound = run.experiment.bound
+    faults = [(fault.start, fault.end or fault.start) for fault in run.felt_faults]
+    return bound + min(
+        time
+        for time in [since, *(end for _, end in faults if end > since)]
+        if not any(start < time + bound and time < end for start, end in faults)
+    )
+
+
+def is_lost(run):
+    """Every node that learned the rumor died before it had a calm bound to pass it on."""
+    return run.stable_from < run.end and all(
+        node in run.crashed and run.downtimes[node][-1][0] < first_calm_bound_end(run, learned)
+        for node, learned in run.learned.items()
+    )
+
+
 def discarded_rumor(run):
     """A rumor that nobody learns is due too, unless its source crashes before a calm bound ends."""
     source, acknowledged = run.acknowledged
     bound = run.experiment.bound
-    faults = [(fault.start, fault.end or fault.start) for fault in run.felt_faults]
-    calm_from = min(
-        time
-        for time in [acknowledged, *(end for _, end in faults if end > acknowledged)]
-        if not any(start < time + bound and time < end for start, end in faults)
-    )
-    if any(acknowledged <= crash < calm_from + bound for crash, _ in run.downtimes[source]):
+    calm_end = first_calm_bound_end(run, acknowledged)
+    if any(acknowledged <= crash < calm_end for crash, _ in run.downtimes[source]):
         return Finding()
     deadline = max(run.stable_from, acknowledged) + bound
     return Finding([deadline]) if deadline <= run.end else Finding(owed=1)
@@ -47,6 +61,8 @@ def delivery(run):
     finding = Finding()
     if not run.learned:
         return discarded_rumor(run) if run.acknowledged and run.correct else finding
+    if is_lost(run):
+        return finding
     source, published = next(iter(run.learned.items()))
     deadline = max(run.stable_from, published) + run.experiment.bound
     for node in run.correct:

@@ -5,7 +5,7 @@ from splitbrain.protocols.commit.messages import Began, Vote, VotesDue
 from splitbrain.protocols.commit.two_phase import TwoPhaseCommit
 from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
 from splitbrain.protocols.detectors.ping_ack import AnswerDue, PingAck
-from splitbrain.protocols.dissemination.rumor import Publish, RumorMongering
+from splitbrain.protocols.dissemination.rumor import Learned, Publish, RumorMongering
 
 
 @sb.process(clock=True)
@@ -18,6 +18,37 @@ class DiscardsNews(RumorMongering):
             ctx.reply(id, sb.ok())
         else:
             super().publish(ctx, id, op)
+
+
+@sb.process(clock=True)
+class HoardsNews(DiscardsNews):
+    """Wrong: the source of the rumor "news" learns it, and tells nobody."""
+
+    @sb.on_operation(Publish)
+    def publish(self, ctx, id, op):
+        if op.rumor == "news":
+            ctx.observe(Learned(op.rumor))
+        super().publish(ctx, id, op)
+
+
+@sb.message
+class News:
+    pass
+
+
+@sb.process(clock=True)
+class TellsOnlyN1(HoardsNews):
+    """Wrong: the source of the rumor "news" sends it to n1, which does not pass it on."""
+
+    @sb.on_operation(Publish)
+    def publish(self, ctx, id, op):
+        if op.rumor == "news":
+            ctx.send("n1", News())
+        super().publish(ctx, id, op)
+
+    @sb.on(News)
+    def receive_news(self, ctx, src, m):
+        ctx.observe(Learned("news"))
 
 
 @sb.process(clock=True)

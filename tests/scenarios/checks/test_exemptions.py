@@ -85,6 +85,43 @@ def test_source_that_is_paused_until_it_crashes_is_excused():
     assert publish_news("QueuesRumors", faults).verdict == "ok"
 
 
+CUT_OFF = {"at": "2900ms", "for": "1s", "partition": {"isolate": "n2"}}
+DIES = {"at": "3500ms", "crash": "n2"}
+
+
+def test_rumor_that_dies_with_its_source_is_not_owed():
+    assert publish_news("TagsRumors", [CUT_OFF, DIES]).verdict == "ok"
+
+
+def test_run_in_which_no_rumor_is_owed_is_inconclusive():
+    verdict = publish_news("TagsRumors", [CUT_OFF, DIES], earlier=()).verdict
+    assert verdict == "unknown"
+    assert "no node that stays up has learned a rumor" in verdict.why
+
+
+def test_rumor_is_still_open_if_its_source_returns_after_the_run():
+    assert publish_news("TagsRumors", [CUT_OFF, DIES | {"until": "30s"}]).verdict == "unknown"
+
+
+@pytest.mark.parametrize(
+    "faults",
+    [
+        pytest.param([DIES | {"for": "1s"}], id="source restarts"),
+        pytest.param([DIES | {"at": "9500ms"}], id="source dies after a calm bound"),
+    ],
+)
+def test_source_that_could_have_spread_its_rumor_owes_it(faults):
+    assert publish_news("HoardsNews", faults).verdict == "violated"
+
+
+def test_source_that_dies_just_before_a_calm_bound_ends_is_excused():
+    assert publish_news("HoardsNews", [DIES | {"at": "8900ms"}]).verdict == "ok"
+
+
+def test_rumor_that_one_survivor_has_learned_is_owed_to_all():
+    assert publish_news("TellsOnlyN1", [DIES]).verdict == "violated"
+
+
 @pytest.mark.parametrize("protocol", ["RefusesNews", "NumbersRumors", "TagsRumors", "QueuesRumors"])
 def test_rumor_that_is_refused_renamed_or_queued_is_no_violation(protocol):
     assert publish_news(protocol).verdict == "ok"
