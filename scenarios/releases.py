@@ -361,6 +361,19 @@ class Release(NamedTuple):
         """Whether ``checks: auto`` checks lease reads if the lease allows for the clocks' drift."""
         return self >= (1, 1)
 
+    @property
+    def spares_loopback(self) -> bool:
+        """Whether a node that is at both ends of a one-way partition still reaches itself."""
+        return self >= (1, 2)
+
+    @property
+    def measures_recovery_from_call(self) -> bool:
+        """Whether the pilot of ``nemesis: auto`` leaves out the wait for the next call.
+
+        Otherwise a protocol that acts only when it is called seems as slow as its workload.
+        """
+        return self >= (1, 2)
+
 
 def _release_of(version: object) -> Release | None:
     found = _VERSION.fullmatch(str(version))

@@ -26,7 +26,7 @@ from __future__ import annotations
 
 import warnings
 from collections import Counter, defaultdict
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from statistics import median_low
@@ -289,25 +289,78 @@ def _recovery(
     if fault is None or not others:
         return 0
 
-    def first_times(events: Iterable[Event]) -> dict[object, int]:
-        first: dict[object, int] = {}
+    def first_steps(events: Iterable[Event]) -> dict[object, Event]:
+        first: dict[object, Event] = {}
         for event in events:
             if event["t"] < at_us or event["node"] not in others:
                 continue
             for effect in event.get("effects", ()):
                 # A program's messages are opaque, so new behaviour shows only in who talks to whom.
                 if has_programs and effect.get("send") in others:
-                    first.setdefault((event["node"], effect["send"]), event["t"])
+                    first.setdefault((event["node"], effect["send"]), event)
                 elif not has_programs and ("send" in effect or "observe" in effect):
                     value = effect.get("observe") or effect.get("value")
-                    first.setdefault(_type_name(value), event["t"])
+                    first.setdefault(_type_name(value), event)
         return first
 
-    usual = first_times(fault_free)
+    usual = first_steps(fault_free)
     _, events_with_fault = _record(scenario, (fault,))
-    after_fault = first_times(events_with_fault)
-    new_times_us = [time for behaviour, time in after_fault.items() if behaviour not in usual]
-    return min((time - at_us for time in new_times_us), default=0)
+    after_fault = first_steps(events_with_fault)
+    reaction = next((step for kind, step in after_fault.items() if kind not in usual), None)
+    if reaction is None:
+        return 0
+    start_us = at_us
+    if scenario.release.measures_recovery_from_call:
+        start_us = _noticeable_from_us(busiest, at_us, reaction, fault_free, events_with_fault)
+    recovery_us: int = reaction["t"] - start_us
+    return recovery_us
+
+
+def _noticeable_from_us(
+    failed: NodeId,
+    at_us: int,
+    reaction: Event,
+    fault_free: Sequence[Event],
+    events: Sequence[Event],
+) -> int:
+    """Return from when the others could notice that a node failed at ``at_us``.
+
+    Suppose that a node asks its peers once per call, and gives up after 100 ms. If the next call
+    comes 800 ms after the crash, only the last 100 of the 900 ms are the protocol's. So the time
+    counts from the first call that needs the failed node, provided that the reaction results from
+    a call, or that the failed node was idle until then. A later call does not restart the count,
+    because a lease may be running out while the calls fail.
+    """
+    calls: dict[int, Event] = {}  # by the id of a step, the earliest call that led to it
+    attempts = []  # the steps that send to the failed node
+    for event in events[: reaction["id"] + 1]:
+        if event["t"] < at_us or event["node"] == failed:
+            continue
+        if event["cause"] in calls:
+            calls[event["id"]] = calls[event["cause"]]
+        elif event["kind"] == "operation":
+            calls[event["id"]] = event
+        if any(effect.get("send") == failed for effect in event.get("effects", ())):
+            attempts.append(event)
+    if not calls:
+        return at_us
+    needing = [calls[step["id"]] for step in attempts if step["id"] in calls]
+    call_us: int = min(call["t"] for call in needing or calls.values())
+    was_idle = not any(
+        event["kind"] == "message"
+        and at_us <= event["t"] < call_us
+        and failed in (event["src"], event["node"])
+        and "operation" not in _kinds_of_causes(event, fault_free, at_us)
+        for event in fault_free
+    )
+    return call_us if reaction["id"] in calls or was_idle else at_us
+
+
+def _kinds_of_causes(event: Event, events: Sequence[Event], since_us: int) -> Iterator[str]:
+    """Yield the kind of each event that led to ``event``, back to the time ``since_us``."""
+    while event["cause"] is not None and events[event["cause"]]["t"] >= since_us:
+        event = events[event["cause"]]
+        yield event["kind"]
 
 
 def _failure(scenario: Scenario, node: NodeId, at_us: int) -> Fault | None:

@@ -81,4 +81,5 @@ def target_rules(
         release.picks_affected_nodes,
         release.sizes_shapes_over_servers,
         release.shapes_need_target,
+        release.spares_loopback,
     )

@@ -28,6 +28,14 @@ from splitbrain.sim.faults.usage import StartHandler, Undo, Usage, lacks_target,
 _SIZED_SHAPES = ("minority", "majority", "halves", "bridge", "ring")  # depend on the node count
 
 
+def _names_loopback(fault: f.Partition) -> bool:
+    """Return whether a partition is ``{from: n1, to: n1}``, which can mean nothing else."""
+    if fault.shape != "one_way":
+        return False
+    senders, receivers = fault.groups
+    return senders == receivers and len(senders) == 1 and senders[0].kind == "node"
+
+
 class NetworkEffects:
     """Applies faults to the network. ``record(usage, kind, **fields)`` writes a trace event."""
 
@@ -107,6 +115,7 @@ class NetworkEffects:
         cut = PartitionRule.from_shape(shape, groups, nodes, self.rng)
         cut.reason = f"partition ({usage.index})"
         cut.keep_in_flight = fault.keep_in_flight
+        cut.cuts_loopback = _names_loopback(fault) or not self._targets.rules.spares_loopback
         endpoints = list(dict.fromkeys((*self.cluster.nodes, *usage.targets)))
         usage.targets = usage.targets or tuple(cut.bridge)
         usage.groups = sort_groups(cut.groups(endpoints))

@@ -59,12 +59,17 @@ class LinkRule(FaultRule):
 
 
 class PartitionRule(LinkRule):
-    """Drops messages that cross a partition, as decided by ``blocked(src, dst)``."""
+    """Drops messages that cross a partition, as decided by ``blocked(src, dst)``.
+
+    A node's messages to itself cross no network. They pass even if the node is at both ends of a
+    one-way partition, as in ``{from: n1, to: all}``, unless ``cuts_loopback`` is set.
+    """
 
     def __init__(self, blocked: Callable[[NodeId, NodeId], bool]) -> None:
         self.blocked = blocked
         self.reason = "partition"
         self.keep_in_flight = False
+        self.cuts_loopback = False
         self.sides: dict[NodeId, int] = {}  # empty for a ring or a one-way partition
         self.bridge: list[NodeId] = []
         self._muted: frozenset[NodeId] | None = None  # the senders of a one-way partition
@@ -73,6 +78,8 @@ class PartitionRule(LinkRule):
         if stage == "due" and self.keep_in_flight:
             return PASS
         if not self.blocked(envelope.src, envelope.dst):
+            return PASS
+        if envelope.src == envelope.dst and not self.cuts_loopback:
             return PASS
         return self._hit(envelope, self._drop(envelope, self.reason))
 

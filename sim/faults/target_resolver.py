@@ -23,12 +23,14 @@ class TargetRules:
         picks_affected_nodes: Whether ``random`` and roles prefer the nodes that a fault can affect.
         sizes_shapes_over_servers: Whether a shape such as ``minority`` leaves out the clients.
         shapes_need_target: Whether such a shape cuts nothing if its target selects no node.
+        spares_loopback: Whether a node at both ends of a one-way partition still reaches itself.
     """
 
     groups: Mapping[str, Callable[[], Sequence[NodeId]]] = field(default_factory=dict)
     picks_affected_nodes: bool = True
     sizes_shapes_over_servers: bool = True
     shapes_need_target: bool = True
+    spares_loopback: bool = True
 
 
 class TargetSelector(ABC):

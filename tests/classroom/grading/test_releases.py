@@ -5,6 +5,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
+import splitbrain as sb
 from splitbrain.classroom.grading import stages
 from splitbrain.classroom.grading.assignment import (
     GradingError,
@@ -14,7 +15,10 @@ from splitbrain.classroom.grading.assignment import (
     write_handout,
 )
 from splitbrain.cli import main
+from splitbrain.scenarios.auto.generator import auto_settings
 from splitbrain.scenarios.loader import read_raw
+from tests.scenarios.auto.test_pilot_recovery import Asker
+from tests.sim.faults.test_loopback import Greeter
 
 pytestmark = pytest.mark.moderate
 
@@ -123,6 +127,23 @@ def test_only_a_scenarios_own_release_adds_the_check_recovers(line, release, pro
     spec = load(line + SPEC[: SPEC.index("  - nodes")] + f"  - {scenario}\n").spec
     list(stages.run_stage(spec, spec.stages[0]))
     assert calls == {(release, probing)}
+
+
+@pytest.mark.parametrize("line", ["", 'release: "1.1"\n'], ids=["by default", "named"])
+def test_assignment_keeps_its_one_way_partitions_and_its_time_scale(line):
+    partition = "{at: 0s, partition: {from: n1, to: all}}"
+    call = "at: 0s, every: 900ms, times: 6, invoke: Query"
+    calls = f"{{{call}, node: n1}}, {{{call}, node: n2}}"
+    scenarios = (
+        f"  - {{nodes: 2, duration: 1s, faults: [{partition}]}}\n"
+        f"  - {{nodes: 3, link: 1ms, duration: 6s, workload: [{calls}], nemesis: auto}}\n"
+    )
+    defaults = "defaults: {checks: [progress: {bound: 1s}]}\n"
+    spec = load(line + defaults + SPEC[: SPEC.index("  - nodes")] + scenarios).spec
+    partitioned, called = spec.scenarios(spec.stages[0])
+    assert sb.run(partitioned | {"protocol": Greeter}).cluster.nodes["n1"].process.heard == {"n2"}
+    scenario = sb.load(called | {"protocol": Asker})
+    assert auto_settings(scenario).time_scale_us == 700 * sb.MS
 
 
 def test_unknown_release_is_refused_with_its_line():

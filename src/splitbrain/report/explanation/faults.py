@@ -233,7 +233,12 @@ def _as_list(target: Any) -> list[Any]:
 
 def blocked_links(fault: Event) -> str:
     """Describe the links that a partition blocks, as in ``n1, n2 | n3``."""
-    cut = [(join_nodes(senders), join_nodes(receivers)) for senders, receivers in fault["cut"]]
+    cut = []
+    for senders, receivers in fault["cut"]:
+        # Under `{from: n1, to: all}`, n1 is listed at both ends, but still reaches itself.
+        others_to = [node for node in receivers if [node] != senders] or receivers
+        others_from = [node for node in senders if [node] != receivers] or senders
+        cut.append((join_nodes(others_from), join_nodes(others_to)))
     if len(cut) == 2:
         side, other_side = cut[0]
         if cut[1] == (other_side, side):
