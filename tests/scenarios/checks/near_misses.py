@@ -5,7 +5,8 @@ from splitbrain.protocols.commit.messages import Began, Vote, VotesDue
 from splitbrain.protocols.commit.two_phase import TwoPhaseCommit
 from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
 from splitbrain.protocols.detectors.ping_ack import AnswerDue, PingAck
-from splitbrain.protocols.dissemination.rumor import Learned, Publish, RumorMongering
+from splitbrain.protocols.dissemination.rumor import Learned as LearnedText
+from splitbrain.protocols.dissemination.rumor import Publish, RumorMongering
 
 
 @sb.process(clock=True)
@@ -27,7 +28,7 @@ class HoardsNews(DiscardsNews):
     @sb.on_operation(Publish)
     def publish(self, ctx, id, op):
         if op.rumor == "news":
-            ctx.observe(Learned(op.rumor))
+            ctx.observe(LearnedText(op.rumor))
         super().publish(ctx, id, op)
 
 
@@ -48,7 +49,7 @@ class TellsOnlyN1(HoardsNews):
 
     @sb.on(News)
     def receive_news(self, ctx, src, m):
-        ctx.observe(Learned("news"))
+        ctx.observe(LearnedText("news"))
 
 
 @sb.process(clock=True)
