@@ -21,7 +21,8 @@ from typing import Any
 from splitbrain._runtime import shell
 from splitbrain.protocols.detectors.estimator import Estimator
 from splitbrain.scenarios.process.class_loading import module_of
-from splitbrain.scenarios.process.profiles import profile_of
+from splitbrain.scenarios.process.class_under_test import under_test
+from splitbrain.scenarios.process.profiles import PROFILES
 from splitbrain.scenarios.process.registry import PROTOCOLS, resolve
 from splitbrain.scenarios.reading.errors import Problem, ScenarioError
 from splitbrain.scenarios.reading.overrides import format_assignment
@@ -72,8 +73,8 @@ def names_class(name: str) -> bool:
 
 def fuzzing_scenario_of(cls: object) -> str | None:
     """Return the name of the scenario that ``cls`` stands for, if it extends a core protocol."""
-    profile = profile_of(cls) if isinstance(cls, type) else None
-    return None if profile is None else f"fuzz-{profile.registered}"
+    family = under_test(cls).family if isinstance(cls, type) else ""
+    return f"fuzz-{family}" if any(family == core.registered for core in PROFILES) else None
 
 
 def scenario_of_class(name: str) -> str:

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any, Final, Literal, NamedTuple
 
 from splitbrain.protocols.values import NodeId
+from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.process.factory import ProcessFactories
 from splitbrain.scenarios.process.node_kinds import Kinds, with_seeded_bug
 from splitbrain.scenarios.releases import CURRENT, Release
@@ -323,6 +324,11 @@ class Scenario:
     def kinds(self) -> Kinds:
         """The node kinds and the protocols that they run, with the seeded bug applied if set."""
         return self.right if self.mistake is None else with_seeded_bug(self.right, self.mistake)
+
+    @property
+    def has_changed_class(self) -> bool:
+        """Internal. Whether all nodes run a subclass or a seeded bug, and so have a control."""
+        return not self.kinds.named and under_test(self.kinds.classes[0]).is_changed
 
     @property
     def protocol(self) -> str:

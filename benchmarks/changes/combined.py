@@ -12,7 +12,7 @@ from zlib import crc32
 
 from benchmarks.changes import all_cases
 from benchmarks.changes.cases import Case
-from splitbrain.scenarios.process.class_defaults import bundled_base
+from splitbrain.scenarios.process.class_under_test import under_test
 
 _CORRECT_CHANGES = 2
 _CASES = {case.name: case for case in all_cases()}
@@ -45,7 +45,7 @@ def with_correct_changes(broken: Case) -> str | None:
     chosen = [cls]
     for candidate in correct:
         is_disjoint = all(_methods(candidate).isdisjoint(_methods(one)) for one in chosen)
-        if is_disjoint and bundled_base(candidate) is bundled_base(cls):
+        if is_disjoint and under_test(candidate).base is under_test(cls).base:
             chosen.append(candidate)
         if len(chosen) > _CORRECT_CHANGES:
             return f"{__name__}:{'_'.join(sorted(one.__name__ for one in chosen))}"

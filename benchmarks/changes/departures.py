@@ -30,7 +30,7 @@ from splitbrain.report import explanation as explaining
 from splitbrain.report.explanation.departures.search import Finding, find_departure
 from splitbrain.report.explanation.model import Departure, Explanation
 from splitbrain.report.explanation.needed_faults import FaultTrials
-from splitbrain.scenarios.process.class_defaults import bundled_base
+from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.reading.yaml import read_yaml
 
 _SEEDS = Path(__file__).with_name("failing_seeds.json")
@@ -73,7 +73,7 @@ def _is_changed(departure: Departure, case: Case) -> bool:
             text = linecache.getline(file, place.line).strip()
             if text.startswith("def "):  # right only for a method that has no statement
                 return not getattr(owner, place.function).__code__.co_names
-            bundled = getattr(bundled_base(cls), place.function, None)
+            bundled = getattr(under_test(cls).base, place.function, None)
             copied = inspect.getsource(bundled).splitlines() if bundled else []
             is_copied = text in map(str.strip, copied)
             return not is_copied and not text.removeprefix("return ").startswith("super().")

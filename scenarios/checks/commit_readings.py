@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from splitbrain.protocols.api import Log
 from splitbrain.protocols.contract import declaration_of, field_of, has_role
 from splitbrain.protocols.standing import role_of
-from splitbrain.scenarios.process.profiles import profile_of
+from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.sim.check.catch_up import Following
 from splitbrain.sim.check.elections import term_or_ballot_of
 from splitbrain.sim.check.step_watchers import add_after_step_callback
@@ -40,7 +40,7 @@ def _membership_field(process: object) -> str:
     """Return the field that says which servers are members, or "" if all of them are."""
     # The bundled Raft's `others` says only whom a leader sends to, and a bug may omit a member.
     # Its configuration can be trusted, because `replicated-log` compares it with the log.
-    if profile_of(type(process)) is not None:
+    if under_test(type(process)).family == "raft":
         return "configuration"
     # Another Raft may change its membership in any way, so its list of peers is all that we have.
     return "" if declaration_of(type(process)).membership == "fixed" else "others"
@@ -68,7 +68,7 @@ class CommitReadings:
         """Start reading. Without a bound, read only the bundled Raft's servers, for a note."""
         for node in self._cluster.non_byzantine_nodes.values():
             process = node.process
-            is_bundled_raft = profile_of(type(process)) is not None
+            is_bundled_raft = under_test(type(process)).family == "raft"
             if node.id in self.servers or not (has_bound or is_bundled_raft):
                 continue
             if has_role(process, "role") and type(field_of(process, "commit_index")) is int:

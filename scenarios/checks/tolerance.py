@@ -27,7 +27,6 @@ from splitbrain.scenarios.checks.service_limits import (
 )
 from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.process.profiles import profile_of_kinds
-from splitbrain.scenarios.process.registry import resolve
 from splitbrain.sim.validation import unknown_name_error
 
 if TYPE_CHECKING:
@@ -95,7 +94,7 @@ def has_control(scenario: Scenario) -> bool:
     """Return whether a violation will stand only if the bundled Raft serves in this scenario."""
     if listed_tolerance(scenario) != AUTO or scenario.control.state == "impossible":
         return False
-    return is_raft(scenario) and scenario.kinds.classes[0] is not resolve("raft").cls
+    return is_raft(scenario) and scenario.has_changed_class
 
 
 def default_bound_us(scenario: Scenario) -> int:

@@ -9,7 +9,7 @@ from splitbrain.scenarios.checks.rounding import round_up
 from splitbrain.scenarios.completion.conditions import Conditions
 from splitbrain.scenarios.completion.guarantees import guarantees_of
 from splitbrain.scenarios.model import Scenario
-from splitbrain.scenarios.process.profiles import profile_of
+from splitbrain.scenarios.process.profiles import profile_of_kinds
 from splitbrain.sim.units import format_duration
 
 
@@ -20,7 +20,7 @@ def format_roughly(time_us: int) -> str:
 
 def longest_bound_us(scenario: Scenario, conditions: Conditions) -> int:
     """Return the longest time bound of ``auto``, even if this scenario cannot demand it."""
-    profile = profile_of(scenario.right.classes[0])
+    profile = profile_of_kinds(scenario.right)
     assert profile is not None
     guarantees = guarantees_of(scenario, profile, conditions)
     return max(guarantee.bound_us for guarantee in guarantees if guarantee.is_in_auto)

@@ -34,8 +34,8 @@ from splitbrain.scenarios.model import (
     has_auto,
     split_entry,
 )
-from splitbrain.scenarios.process.profiles import Profile, profile_of
-from splitbrain.scenarios.process.registry import resolve
+from splitbrain.scenarios.process.node_kinds import parse_kinds
+from splitbrain.scenarios.process.profiles import Profile, profile_of_kinds
 from splitbrain.scenarios.reading.drawn_configurations import read_with_draw
 from splitbrain.scenarios.reading.scalar_fields import MAX_NODES
 from splitbrain.scenarios.reading.scenario import read_scenario
@@ -62,7 +62,7 @@ def read_short(written: Raw, source: Path | None) -> Scenario:
     if "nodes" not in data:
         data["nodes"] = default_nodes(data)
     try:
-        profile = profile_of(resolve(written["protocol"]).cls)
+        profile = profile_of_kinds(parse_kinds(written["protocol"]))
     except FieldError:
         # A core protocol may be misspelled, so report every error except for the missing keys.
         _read_draft(data, None, source)

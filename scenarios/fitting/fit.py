@@ -9,8 +9,7 @@ from typing import Any
 from splitbrain.scenarios.fitting.dependent_settings import with_default_pinned
 from splitbrain.scenarios.fitting.detectors import detection_factor, with_estimator_defaults
 from splitbrain.scenarios.fitting.times import time_factors, with_scaled_times
-from splitbrain.scenarios.process.class_defaults import bundled_base, class_defaults
-from splitbrain.scenarios.process.class_loading import is_bundled_protocol
+from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.process.registry import resolve
 from splitbrain.scenarios.reading.overrides import with_overrides
 from splitbrain.scenarios.reading.setting_paths import Raw, check_id, resolve_path
@@ -33,7 +32,7 @@ def with_fitted_overrides(raw: Raw, changes: Mapping[str, Any]) -> Raw:
     own_parameters = [path for path in overridden if path[0] == "parameters"]
     defaults = [
         default
-        for default in class_defaults(cls)
+        for default in under_test(cls).defaults
         if not _is_overridden(default.key, own_parameters, unfitted)
     ]
     if not (defaults or own_parameters):
@@ -65,9 +64,11 @@ def _users_subclass(raw: Raw, changed: Raw) -> type | None:
         cls = resolve(changed["protocol"]).cls
     except FieldError:  # the loader reports it
         return None
-    if not release.uses_class_defaults or is_bundled_protocol(cls):
-        return None
-    return cls if bundled_base(cls) is resolve(raw["protocol"]).cls else None
+    tested = under_test(cls)
+    is_fitted = (
+        release.uses_class_defaults and tested.is_subclass and tested.family == raw["protocol"]
+    )
+    return cls if is_fitted else None
 
 
 def _resolved_paths(raw: Raw, changes: Mapping[str, Any]) -> Iterator[Path]:

@@ -8,17 +8,14 @@ from the bundled default, or if the user's own class of options declares it agai
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from inspect import get_annotations
 from typing import Any
 
 from splitbrain._runtime.parameters import option_annotations, written_name
 from splitbrain.protocols.spec import _MISSING, spec_of
-from splitbrain.scenarios.process.class_loading import Protocol, hints_of, is_bundled_protocol
-from splitbrain.scenarios.process.parameters import AUTOMATIC, ParsedValue
-from splitbrain.scenarios.process.registry import resolve
-
-_SEEDED_BUGS = "splitbrain.protocols.seeded_bugs"
+from splitbrain.scenarios.process.class_loading import hints_of, is_bundled_protocol
+from splitbrain.scenarios.process.parameters import AUTOMATIC
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,23 +31,8 @@ class ClassDefault:
         return "machine" if self.name == "initial" else written_name(self.name)
 
 
-def bundled_base(cls: type) -> type | None:
-    """Return the nearest correct bundled class among a class and its bases, if there is one."""
-    bundled = (base for base in cls.__mro__ if is_bundled_protocol(base))
-    correct = (base for base in bundled if not base.__module__.startswith(_SEEDED_BUGS))
-    return next(correct, None)
-
-
-def extends_bundled(cls: type) -> bool:
-    """Return whether a class is a user's, and has a bundled class among its bases."""
-    return not is_bundled_protocol(cls) and bundled_base(cls) is not None
-
-
-def class_defaults(cls: type) -> list[ClassDefault]:
-    """Return the defaults that a user's class sets, in the bundled class's order."""
-    base = bundled_base(cls)
-    if base is None or is_bundled_protocol(cls):
-        return []
+def class_defaults(cls: type, base: type) -> list[ClassDefault]:
+    """Return the defaults that a user's class sets, in the order of its bundled ``base``."""
     own = spec_of(cls).params
     bundled = spec_of(base).params
     assigned = {name for user in _user_classes(cls) for name in vars(user)}
@@ -80,12 +62,3 @@ def _own_options(cls: type, base: type) -> Iterator[ClassDefault]:
         value = getattr(own, name)
         if name in declared or value != getattr(bundled, name):
             yield ClassDefault(name, value)
-
-
-def bundled_counterpart(protocol: Protocol) -> Protocol:
-    """Return the bundled protocol that a subclass extends, with the same defaults."""
-    base = bundled_base(protocol.cls)
-    assert base is not None
-    bundled = resolve(f"{base.__module__}:{base.__qualname__}")
-    defaults = {one.key: ParsedValue(one.value) for one in class_defaults(protocol.cls)}
-    return replace(bundled, defaults={**defaults, **protocol.defaults})

@@ -10,14 +10,11 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from splitbrain.scenarios.process.class_defaults import class_defaults
-from splitbrain.scenarios.process.class_loading import is_bundled_protocol
+from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.process.registry import resolve
 from splitbrain.scenarios.releases import CURRENT, KEY, parse_release
 from splitbrain.sim.validation import FieldError
-
-_PACKAGE = "splitbrain.protocols."
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,7 +23,6 @@ class Profile:
 
     Attributes:
         registered: The name of the bundled protocol.
-        process: Its class, as ``module:Class``.
         guarantees: The function that derives its guarantees, as ``module:function`` within
             :mod:`splitbrain.scenarios.completion`. It takes the scenario, one node's process and
             the scenario's `Conditions`.
@@ -43,7 +39,6 @@ class Profile:
     """
 
     registered: str
-    process: str
     guarantees: str
     checks_with_bounds: tuple[str, ...] = ()
     activity_key: str = ""
@@ -78,13 +73,14 @@ def _keys_set_by_class(raw: Mapping[str, Any]) -> list[str]:
         cls = resolve(raw.get("protocol")).cls
     except FieldError:  # the loader reports it
         return []
-    return [default.key for default in class_defaults(cls)] if release.uses_class_defaults else []
+    return (
+        [default.key for default in under_test(cls).defaults] if release.uses_class_defaults else []
+    )
 
 
 PROFILES = (
     Profile(
         "heartbeat",
-        f"{_PACKAGE}detectors.heartbeat:PushHeartbeat",
         guarantees="detector_guarantees:detector_guarantees",
         checks_with_bounds=(
             *("eventually-perfect", "strong-completeness"),
@@ -93,7 +89,6 @@ PROFILES = (
     ),
     Profile(
         "rumor",
-        f"{_PACKAGE}dissemination.rumor:RumorMongering",
         guarantees="gossip_guarantees:gossip_guarantees",
         checks_with_bounds=("delivered-to-all",),
         activity_key="workload",
@@ -105,7 +100,6 @@ PROFILES = (
     ),
     Profile(
         "raft",
-        f"{_PACKAGE}consensus.raft.server:RaftServer",
         guarantees="raft_guarantees:raft_guarantees",
         checks_with_bounds=("eventual-leader", "progress"),
         activity_key="traffic",
@@ -113,7 +107,6 @@ PROFILES = (
     ),
     Profile(
         "two-phase-commit",
-        f"{_PACKAGE}commit.two_phase:TwoPhaseCommit",
         guarantees="commit_guarantees:commit_guarantees",
         activity_key="workload",
         activity="transactions:transaction_workload",
@@ -122,27 +115,12 @@ PROFILES = (
         activity_bounds=4,
     ),
 )
-_BY_CLASS = {profile.process: profile for profile in PROFILES}
-
-
-def profile_of(cls: type) -> Profile | None:
-    """Return the profile of a bundled class, of one of its seeded bugs or of a user's subclass.
-
-    A bundled relative, such as three-phase commit, promises other things, and so gives None.
-    """
-    for base in cls.__mro__:
-        if profile := _BY_CLASS.get(f"{base.__module__}:{base.__qualname__}"):
-            is_relative = any(_is_bundled_relative(other, base) for other in cls.__mro__)
-            return None if is_relative else profile
-    return None
+_BY_FAMILY = {profile.registered: profile for profile in PROFILES}
 
 
 def profile_of_kinds(kinds: Kinds) -> Profile | None:
-    """Return the profile of the protocol that all nodes run, if it has one."""
-    return None if kinds.named else profile_of(kinds.classes[0])
+    """Return the profile of the protocol that all nodes run, if it has one.
 
-
-def _is_bundled_relative(cls: type, core_class: type) -> bool:
-    if not is_bundled_protocol(cls) or cls.__module__.startswith(f"{_PACKAGE}seeded_bugs"):
-        return False
-    return cls is not core_class and issubclass(cls, core_class)
+    A bundled relative, such as three-phase commit, promises other things, and so has none.
+    """
+    return None if kinds.named else _BY_FAMILY.get(under_test(kinds.classes[0]).family)

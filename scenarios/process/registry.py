@@ -298,6 +298,8 @@ _BUNDLED: dict[str, Protocol] = {
         ),
     )
 }
+BUNDLED_NAMES = {protocol.path: name for name, protocol in _BUNDLED.items()}
+"""The name of each bundled protocol, by its ``module:Class``."""
 _ALIASES = {
     name: replace(_BUNDLED[core.registered], name=name, defaults=core.defaults)
     for core in CORE_PROTOCOLS

@@ -17,7 +17,7 @@ from splitbrain.scenarios.checks import recovers, tolerance
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.runs.fitting_record import FAIR_BOUND, fitting_of
 from splitbrain.scenarios.runs.result import RunResult
-from splitbrain.scenarios.verdict.bundled_control import as_bundled, has_changed_class, run_controls
+from splitbrain.scenarios.verdict.bundled_control import as_bundled, run_controls
 from splitbrain.scenarios.verdict.experiment import Experiment, Outcome
 from splitbrain.scenarios.verdict.simulator import Simulator
 from splitbrain.sim.check.evidence import Evidence
@@ -39,7 +39,7 @@ class BoundControl(Experiment):
     def owed_by(cls, run: RunResult) -> Self | None:
         """Return the control if a subclass has missed a bound that we have set."""
         fitting = fitting_of(run.scenario)
-        if fitting is None or run.error is not None or not has_changed_class(run.scenario):
+        if fitting is None or run.error is not None or not run.scenario.has_changed_class:
             return None
         has_own_control = (recovers.NAME,) if tolerance.has_control(run.scenario) else ()
         exempt = (*fitting.own_checks, *has_own_control)

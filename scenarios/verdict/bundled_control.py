@@ -20,7 +20,7 @@ from splitbrain.scenarios.checks import recovers, tolerance
 from splitbrain.scenarios.checks.rerun_scope import scope_of
 from splitbrain.scenarios.checks.service_limits import final_voter_sets, unusual_settings
 from splitbrain.scenarios.model import CheckSpec, ControlFinding, Scenario
-from splitbrain.scenarios.process.class_defaults import bundled_base, bundled_counterpart
+from splitbrain.scenarios.process.class_under_test import bundled_counterpart
 from splitbrain.scenarios.process.node_kinds import Kind, Kinds
 from splitbrain.scenarios.process.parameters import accepted_keys
 from splitbrain.scenarios.runs.result import RunResult
@@ -124,19 +124,14 @@ def _control_scenario(run: RunResult, bound_us: int) -> Scenario:
     )
 
 
-def has_changed_class(scenario: Scenario) -> bool:
-    """Return whether the nodes run a subclass or a seeded bug, and so have a control."""
-    cls = scenario.kinds.classes[0]
-    return not scenario.kinds.named and bundled_base(cls) not in (None, cls)
-
-
 def as_bundled(scenario: Scenario) -> Scenario:
     """Return a seed's scenario with the bundled class in place of a subclass or a seeded bug.
 
     The parameters and the workload stay, including the subclass's defaults, unless only the
     subclass has them. Nothing is measured.
     """
-    kinds = Kinds(tuple(map(_with_bundled_class, scenario.right)))
+    bundled = (replace(one, protocol=bundled_counterpart(one.protocol)) for one in scenario.right)
+    kinds = Kinds(tuple(bundled))
     operations = {name for cls in kinds.classes for name in operations_of(cls)}
 
     def without_own(parameters: Mapping[str, Any], of: Iterable[Kind]) -> dict[str, Any]:
@@ -160,9 +155,3 @@ def as_bundled(scenario: Scenario) -> Scenario:
         sometimes={},
         takes_measures=False,
     )
-
-
-def _with_bundled_class(kind: Kind) -> Kind:
-    if bundled_base(kind.protocol.cls) is None:
-        return kind
-    return replace(kind, protocol=bundled_counterpart(kind.protocol))

@@ -44,8 +44,8 @@ from splitbrain.scenarios.checks.unanswered_calls import (
     received_calls,
 )
 from splitbrain.scenarios.model import Scenario
-from splitbrain.scenarios.process.class_defaults import bundled_base, extends_bundled
 from splitbrain.scenarios.process.class_loading import is_bundled_protocol
+from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.runs.caveats import Caveat
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.traffic.schedule import ClientLoops
@@ -111,7 +111,7 @@ class Silence(Experiment):
     def owed_by(cls, run: RunResult) -> Self | None:
         """Return the experiment if a subclass has left calls unserved at nodes that are running."""
         scenario = run.scenario
-        if not (_is_checked(run) and any(map(extends_bundled, scenario.kinds.classes))):
+        if not (_is_checked(run) and _subclasses(scenario)):
             return None
         calls = [call for call in received_calls(run) if _has_control(scenario, call)]
         refused = [
@@ -264,7 +264,7 @@ class Silence(Experiment):
         unanswered = [call for call in unserved if not is_answered(call)]
         calls = unanswered or unserved
         kinds = {type(call.call) for call in calls}
-        classes = [cls for cls in scenario.kinds.classes if extends_bundled(cls)]
+        classes = _subclasses(scenario)
         name = classes[0].__name__ if len(classes) == 1 else "the changed protocol"
         absent = "loss or lasting faults" if self.left_out else "loss"
         evidence = (
@@ -322,6 +322,10 @@ class MissingReplies(Experiment):
         return Outcome(why, "skipped", self.caveat)
 
 
+def _subclasses(scenario: Scenario) -> list[type]:
+    return [cls for cls in scenario.kinds.classes if under_test(cls).is_subclass]
+
+
 def _is_checked(run: RunResult) -> bool:
     """Return whether a run of the user's process classes has passed so far."""
     scenario = run.scenario
@@ -347,7 +351,7 @@ def _has_control(scenario: Scenario, call: OperationRecord) -> bool:
     """Return whether a bundled class can take a call, in place of the classes that it reaches."""
     is_of_client = call.node not in scenario.nodes
     kinds = scenario.kinds.serving if is_of_client else scenario.kinds.at(call.node)
-    bases = (bundled_base(kind.protocol.cls) for kind in kinds)
+    bases = (under_test(kind.protocol.cls).base for kind in kinds)
     return all(
         base is not None and (is_of_client or type(call.call) in spec_of(base).operations)
         for base in bases

@@ -25,7 +25,6 @@ from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.verdict.bundled_control import (
     CONTROL_SEEDS,
     as_bundled,
-    has_changed_class,
     run_controls,
 )
 from splitbrain.scenarios.verdict.conclusion import check_with
@@ -83,7 +82,7 @@ def _examine(run: RunResult, unmet: Unmet, simulator: Simulator) -> Outcome:
     left_us = run.regular_end_us - calm_us
     if left_us <= 0:
         return Outcome("give the faults an end within the run")
-    is_bundled = not has_changed_class(run.scenario)
+    is_bundled = not run.scenario.has_changed_class
     # A subclass goes on, because the bundled class may have met it before the nodes were separated.
     disconnection = describe_disconnection(run, spec.id)
     if is_bundled and disconnection:

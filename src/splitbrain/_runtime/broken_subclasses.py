@@ -19,6 +19,7 @@ from inspect import get_annotations
 from types import NoneType, UnionType
 from typing import Any, NamedTuple, Union, get_args, get_origin, get_type_hints
 
+from splitbrain._runtime.bundled_classes import bundled_base
 from splitbrain._runtime.error_attribution import definition, find_assignment, is_user_code
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import Log, Map
@@ -56,7 +57,7 @@ def diagnose(error: Exception, processes: Mapping[str, Any]) -> MistypedField | 
     suspect = ""
     for node, process in processes.items():
         cls = type(process)
-        base = _bundled_base(cls)
+        base = bundled_base(cls)
         if base is None or base is cls:
             continue
         for name, misfit in _find_misfits(process, base):
@@ -80,17 +81,6 @@ def diagnose(error: Exception, processes: Mapping[str, Any]) -> MistypedField | 
 def has_suspect(error: BaseException) -> bool:
     """Return whether `diagnose` has noted that a subclass may have caused an error."""
     return _SUSPECT in vars(error)
-
-
-def _bundled_base(cls: type) -> type | None:
-    for base in cls.__mro__:
-        if base.__module__.startswith("splitbrain.protocols."):
-            try:
-                spec_of(base)
-            except TypeError:  # a mixin
-                continue
-            return base
-    return None
 
 
 def _find_misfits(process: Any, base: type) -> Iterator[tuple[str, object]]:

@@ -7,17 +7,17 @@ from splitbrain.scenarios.completion.conditions import conditions_of
 from splitbrain.scenarios.completion.guarantees import guarantees_of
 from splitbrain.scenarios.completion.unbounded_checks import lacks_bound
 from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
-from splitbrain.scenarios.process.profiles import PROFILES, profile_of
-from splitbrain.scenarios.process.registry import resolve
+from splitbrain.scenarios.process.node_kinds import parse_kinds
+from splitbrain.scenarios.process.profiles import PROFILES, profile_of_kinds
 
 
 def test_every_core_protocol_has_a_profile():
-    assert all(profile_of(resolve(core.name).cls) for core in CORE_PROTOCOLS)
+    assert all(profile_of_kinds(parse_kinds(core.name)) for core in CORE_PROTOCOLS)
 
 
 @pytest.mark.parametrize("profile", PROFILES, ids=lambda profile: profile.registered)
 def test_profile_completes_its_protocol(profile):
-    assert profile_of(resolve(profile.registered).cls) is profile
+    assert profile_of_kinds(parse_kinds(profile.registered)) is profile
     scenario = sb.load({"protocol": profile.registered, "checks": "auto"})
     assert scenario.checks and not scenario.completion.omitted
     assert not profile.lacks_activity(scenario.raw) and not profile.missing_parameters(scenario.raw)

@@ -9,8 +9,10 @@ from splitbrain.protocols.commit.three_phase import ThreePhaseCommit
 from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.scenarios.advice import advice_for
 from splitbrain.scenarios.loader import ScenarioError, from_value
+from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
-from splitbrain.scenarios.process.profiles import profile_of
+from splitbrain.scenarios.process.node_kinds import parse_kinds
+from splitbrain.scenarios.process.profiles import profile_of_kinds
 from splitbrain.scenarios.process.registry import PROTOCOLS, resolve
 from splitbrain.scenarios.process.seeded_bugs import seeded_bugs_for
 from splitbrain.scenarios.reading.yaml import read_yaml
@@ -71,8 +73,9 @@ def test_bundled_relatives_and_their_subclasses_are_other_protocols():
     core_classes = {resolve(name).cls for name in CORE_NAMES}
     for name, protocol in PROTOCOLS.items():
         if name not in ("command", "client", "maelstrom"):
-            assert (profile_of(protocol.cls) is not None) == (protocol.cls in core_classes), name
-    assert profile_of(MyThreePhaseCommit) is None
+            profile = profile_of_kinds(parse_kinds(name))
+            assert (profile is not None) == (protocol.cls in core_classes), name
+    assert under_test(MyThreePhaseCommit).family == "three-phase-commit"
     assert problems_of({"protocol": "three-phase-commit"}).keys() == {"nodes", "duration"}
     assert "checks" in problems_of(
         {"protocol": "three-phase-commit", "nodes": 3, "duration": "1s", "checks": "auto"}
@@ -86,7 +89,7 @@ def test_seeded_bugs_and_subclasses_get_the_checks_of_their_protocol():
     assert sb.load(correct, mistake="votes-twice").checks == correct.checks
     for name in CORE_NAMES:
         for bug in seeded_bugs_for(name):
-            assert profile_of(resolve(name, bug).cls) == profile_of(resolve(name).cls), bug
+            assert under_test(resolve(name, bug).cls).base is resolve(name).cls, bug
 
 
 @pytest.mark.parametrize(

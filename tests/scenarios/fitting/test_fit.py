@@ -5,7 +5,7 @@ from hypothesis import find
 
 import splitbrain as sb
 from splitbrain import MS, SECOND
-from splitbrain.scenarios.process.class_defaults import class_defaults
+from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.reading.drawn_configurations import validating_values_late
 from splitbrain.scenarios.runs.fitting_record import fitting_notes, parse_fitting
 from splitbrain.sim.validation import FieldError
@@ -40,7 +40,7 @@ def verdicts(name, cls, seeds, **changes):
     ],
 )
 def test_class_defaults_are_those_that_the_user_wrote(cls, expected):
-    assert {default.key: default.value for default in class_defaults(cls)} == expected
+    assert {default.key: default.value for default in under_test(cls).defaults} == expected
 
 
 @pytest.mark.parametrize(

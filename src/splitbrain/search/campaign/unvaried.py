@@ -16,9 +16,8 @@ from typing import TYPE_CHECKING, Any
 from splitbrain._runtime import shell
 from splitbrain._runtime.text import join_with_and, join_with_or, pluralize
 from splitbrain.protocols.spec import spec_of
-from splitbrain.scenarios.class_scenarios import fuzzing_scenario_of
 from splitbrain.scenarios.model import has_auto
-from splitbrain.scenarios.process.class_loading import is_bundled_protocol
+from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.reading.draw_syntax import parse_draw
 from splitbrain.scenarios.traffic.workload import operations_of
 
@@ -37,9 +36,13 @@ def unvaried_settings(scenario: Scenario, summary: Mapping[str, Any]) -> dict[st
 
     The result is empty unless a subclass of a core protocol passed a campaign of ``checks: auto``.
     """
-    if summary["verdict"] != "ok" or not _is_subclass_under_auto_checks(scenario):
-        return {}
     cls = scenario.right.classes[0]
+    tested = under_test(cls)
+    completion = scenario.completion
+    is_auto = completion is not None and has_auto(completion.written.get("checks"))
+    is_search = scenario.name == f"fuzz-{tested.family}"
+    if summary["verdict"] != "ok" or is_search or not (is_auto and tested.is_subclass):
+        return {}
     coverage = summary["coverage"]
     dimensions = parse_draw(scenario.raw.get("draw")).values()
     drawn = {path.partition(".")[0] for dimension in dimensions for path in dimension.paths}
@@ -70,14 +73,6 @@ def unvaried_note(scenario: Scenario, unvaried: Mapping[str, str]) -> str:
         f"every seed had {join_with_and([*unvaried.values()])}. The protocol's fuzzing scenario "
         f"varies more, so test your class with it too:\n{_fuzz_command(scenario)}"
     )
-
-
-def _is_subclass_under_auto_checks(scenario: Scenario) -> bool:
-    if scenario.completion is None or not has_auto(scenario.completion.written.get("checks")):
-        return False
-    cls = scenario.right.classes[0]
-    fuzzing = fuzzing_scenario_of(cls)
-    return fuzzing not in (None, scenario.name) and not is_bundled_protocol(cls)
 
 
 def _fuzz_command(scenario: Scenario) -> str:

@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 
 from splitbrain._compat.inspection import function_of
 from splitbrain._compat.members import names_of_member
-from splitbrain.scenarios.process.class_defaults import bundled_base, extends_bundled
+from splitbrain.scenarios.process.class_under_test import under_test
 
 
 class Method(NamedTuple):
@@ -19,14 +19,6 @@ class Method(NamedTuple):
     owner: type
     name: str
     function: Any  # type checkers would bind a `FunctionType` to the record
-
-
-def is_subclass_of_bundled(cls: type) -> bool:
-    """Return whether a user's class extends a bundled protocol, and not just an interface."""
-    base = bundled_base(cls)
-    if base is None or not extends_bundled(cls):
-        return False
-    return hasattr(base, "__splitbrain__") and not inspect.isabstract(base)
 
 
 class Subclass:
@@ -38,7 +30,7 @@ class Subclass:
     """
 
     def __init__(self, cls: type) -> None:
-        bundled = bundled_base(cls)
+        bundled = under_test(cls).base
         assert bundled is not None
         self.cls = cls
         self.bundled = bundled

@@ -28,7 +28,6 @@ from splitbrain.report.explanation.departures.changed_lines import (
 from splitbrain.report.explanation.departures.overrides import (
     Method,
     Subclass,
-    is_subclass_of_bundled,
 )
 from splitbrain.report.explanation.departures.reruns import PATIENCE, Reruns
 from splitbrain.report.explanation.departures.shadow import (
@@ -39,6 +38,7 @@ from splitbrain.report.explanation.departures.shadow import (
     Stopped,
     Takeover,
 )
+from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.runner import repeat_run
 
 if TYPE_CHECKING:
@@ -69,7 +69,7 @@ def subclasses_in(run: RunResult) -> list[type]:
     if run.on != "simulator":
         return []
     classes = dict.fromkeys(type(node.process) for node in run.cluster.nodes.values())
-    return [cls for cls in classes if is_subclass_of_bundled(cls)]
+    return [cls for cls in classes if under_test(cls).is_subclass]
 
 
 def find_departure(run: RunResult, witness: Witness, events: LazyEvents) -> Finding | None:
