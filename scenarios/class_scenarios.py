@@ -22,18 +22,16 @@ from splitbrain._runtime import shell
 from splitbrain.protocols.detectors.estimator import Estimator
 from splitbrain.scenarios.process.class_loading import module_of
 from splitbrain.scenarios.process.class_under_test import under_test
-from splitbrain.scenarios.process.profiles import PROFILES
 from splitbrain.scenarios.process.registry import PROTOCOLS, resolve
 from splitbrain.scenarios.reading.errors import Problem, ScenarioError
 from splitbrain.scenarios.reading.overrides import format_assignment
 from splitbrain.scenarios.reading.yaml import MAX_BYTES, read_yaml
 from splitbrain.scenarios.reading.yaml_events import UnreadableError
+from splitbrain.scenarios.searches.class_fitting import protocols_by_path
+from splitbrain.scenarios.searches.table import SEARCHES
 from splitbrain.sim.validation import FieldError
 
-EXPECTED = (
-    "a scenario, or a subclass of RaftServer, TwoPhaseCommit, PushHeartbeat or RumorMongering"
-)
-_HUNTS = Path(__file__).parent / "hunts"
+EXPECTED = "a scenario, or a subclass of a bundled protocol"
 # A demo's own fault must have an effect, which a generated one can prevent.
 _GENERATED_FAULTS = {"faults": None, "nemesis": "auto"}
 _CLASS_IN_FILE = re.compile(r"(?P<module>\w+(?:[/\\]\w+)*)\.py::?(?P<name>\w+)")
@@ -71,17 +69,17 @@ def names_class(name: str) -> bool:
     return is_reference or _CLASS_IN_FILE.fullmatch(name) is not None
 
 
-def fuzzing_scenario_of(cls: object) -> str | None:
-    """Return the name of the scenario that ``cls`` stands for, if it extends a core protocol."""
+def fuzzing_scenario_of(cls: object) -> tuple[str, str] | None:
+    """Return the search for a bundled protocol's class or subclass, and the path of that class."""
     family = under_test(cls).family if isinstance(cls, type) else ""
-    return f"fuzz-{family}" if any(family == core.registered for core in PROFILES) else None
+    return (f"fuzz-{family}", SEARCHES[family].protocol_path) if family in SEARCHES else None
 
 
-def scenario_of_class(name: str) -> str:
-    """Import the class ``name``, and return the name of the scenario that it stands for.
+def scenario_of_class(name: str) -> tuple[str, str]:
+    """Import the class ``name``, and return its `fuzzing_scenario_of`.
 
     Raises:
-        ScenarioError: If the import fails, or the class extends no core protocol.
+        ScenarioError: If the import fails, or the class has none.
     """
     try:
         _refuse_file_name(name)
@@ -136,7 +134,10 @@ def alternative_for(name: str) -> Alternative:
         resolve(name)
     except FieldError as error:
         return _for_non_protocol(name, error.hint)
-    return _for_protocol(name, target)
+    return Alternative(
+        f"a protocol of your own needs a scenario file with `protocol: {name}`, its workload and "
+        "its checks; for a file to adapt, generate an example"
+    )
 
 
 def _for_estimator(name: str) -> Alternative:
@@ -173,48 +174,18 @@ def _for_non_protocol(name: str, reason: str) -> Alternative:
     """Point to a class of the same module that does stand for a scenario, if there is one."""
     module, _ = module_of(name, "Class")
     for attribute, value in vars(module).items():
-        if (scenario := fuzzing_scenario_of(value)) and value.__module__ == module.__name__:
-            changes = {"protocol": f"{name.partition(':')[0]}:{attribute}"}
+        if (search := fuzzing_scenario_of(value)) and value.__module__ == module.__name__:
+            scenario, path = search
+            changes = {path: f"{name.partition(':')[0]}:{attribute}"}
             return Alternative(f"{reason}; to fuzz {attribute} instead", scenario, changes)
     return Alternative(f"{reason}; to start a protocol, generate an example")
 
 
 def _in_current_folder(name: str) -> Alternative | None:
     for path, raw in _read_all(Path().glob("*.yaml")):
-        if name in _protocols_by_path(raw).values():
+        if name in protocols_by_path(raw).values():
             return Alternative("this protocol has a scenario of its own", str(path))
     return None
-
-
-def _for_protocol(name: str, cls: type) -> Alternative:
-    """Find a bundled scenario for a base class. Without one, the user must write a scenario."""
-    registered = {protocol.path: protocol.name for protocol in PROTOCOLS.values()}
-    for base in cls.__mro__:
-        bundled = registered.get(f"{base.__module__}:{base.__qualname__}")
-        if bundled and (found := _in_bundled_hunt(name, bundled)):
-            return found
-    return Alternative(
-        f"a protocol of your own needs a scenario file with `protocol: {name}`, its workload and "
-        "its checks; for a file to adapt, generate an example"
-    )
-
-
-def _in_bundled_hunt(name: str, bundled: str) -> Alternative | None:
-    """Put the class ``name`` into the first scenario that generates faults for ``bundled``."""
-    for file, raw in _read_all(_HUNTS.glob("*.yaml")):  # fuzz-* sorts before hunt-*
-        for path, protocol in _protocols_by_path(raw).items():
-            if protocol == bundled and raw.get("nemesis") and not raw.get("mistake"):
-                reason = f"this extends {bundled}, which is not a core protocol, so name a scenario"
-                return Alternative(reason, file.stem, {path: name})
-    return None
-
-
-def _protocols_by_path(raw: Mapping[str, Any]) -> dict[str, object]:
-    """Return the protocol of each node kind, by the path with which ``--set`` replaces it."""
-    protocol = raw.get("protocol")
-    if isinstance(protocol, Mapping):
-        return {f"protocol.{kind}": one for kind, one in protocol.items()}
-    return {"protocol": protocol}
 
 
 def _read_all(files: Iterable[Path]) -> Iterator[tuple[Path, Mapping[str, Any]]]:

@@ -14,6 +14,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
+from copy import deepcopy
 from dataclasses import replace
 from math import isfinite
 from os.path import isdir
@@ -24,8 +25,12 @@ from splitbrain._runtime.hash_seed import pin_hash_seed
 from splitbrain._user_warnings import warn_user
 from splitbrain.scenarios.class_scenarios import names_class, scenario_of_class
 from splitbrain.scenarios.completion.unbounded_checks import is_short
-from splitbrain.scenarios.model import AUTO, Scenario
-from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS, core_protocol
+from splitbrain.scenarios.model import AUTO, Scenario, SearchOrigin
+from splitbrain.scenarios.process.core_protocols import (
+    CORE_PROTOCOLS,
+    core_protocol,
+    registered_name,
+)
 from splitbrain.scenarios.process.registry import PROTOCOLS
 from splitbrain.scenarios.reading.data_files import inline_data_files
 from splitbrain.scenarios.reading.draw_syntax import parse_draw
@@ -47,6 +52,10 @@ from splitbrain.scenarios.reading.yaml import (
     read_yaml,
 )
 from splitbrain.scenarios.reading.yaml_events import UnreadableError
+from splitbrain.scenarios.releases import KEY, release_in
+from splitbrain.scenarios.searches.class_fitting import fitted_data, foreign_data
+from splitbrain.scenarios.searches.files import file_in_release
+from splitbrain.scenarios.searches.table import SEARCHES
 from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.programs.command.keys import remembering_trust
 from splitbrain.sim.validation import FieldError, FieldErrors, did_you_mean
@@ -97,8 +106,8 @@ def library() -> list[str]:
 def find(name_or_path: str | Path) -> Path:
     """Return the file of a scenario, given its bundled name or its path.
 
-    The name of a core protocol means its demo, and ``fuzz-`` with any of its names its fuzzing
-    scenario, unless a scenario or a file has that name. Raise ScenarioError if there is no such
+    The name of a core protocol means its demo, and ``fuzz-`` with any protocol's name its
+    search, unless a scenario or a file has that name. Raise ScenarioError if there is no such
     scenario.
     """
     text = str(name_or_path)
@@ -112,9 +121,9 @@ def find(name_or_path: str | Path) -> Path:
     core = core_protocol(name_or_path)
     if core is not None:
         return LIBRARY / f"{core.demo}.yaml"
-    fuzzed = core_protocol(text.removeprefix("fuzz-")) if text.startswith("fuzz-") else None
-    if fuzzed is not None:
-        return FOLDERS["hunts"] / f"fuzz-{fuzzed.registered}.yaml"
+    fuzzed = registered_name(text.removeprefix("fuzz-")) if text.startswith("fuzz-") else ""
+    if search := SEARCHES.get(fuzzed):
+        return FOLDERS["hunts"] / f"{search.scenario}.yaml"
     raise _not_found_error(text, bundled=known)
 
 
@@ -124,7 +133,7 @@ def expand_class(name: str, changes: Sequence[str] = ()) -> tuple[str, tuple[str
     Any other name is returned as it is, and so is one that a file or a bundled scenario has.
 
     Raises:
-        ScenarioError: If the class cannot be imported, or extends no core protocol.
+        ScenarioError: If the class cannot be imported, or stands for no scenario.
     """
     try:
         find(name)
@@ -134,7 +143,22 @@ def expand_class(name: str, changes: Sequence[str] = ()) -> tuple[str, tuple[str
         is_class = False
     if not is_class:
         return name, tuple(changes)
-    return scenario_of_class(name), (format_assignment("protocol", name), *changes)
+    scenario, path = scenario_of_class(name)
+    return scenario, (format_assignment(path, name), *changes)
+
+
+def is_search(name_or_path: str | Path) -> bool:
+    """Return whether a name or path means a bundled ``fuzz-*``, which follows class and release."""
+    path = find(name_or_path)
+    is_bundled = path.resolve().parent == FOLDERS["hunts"].resolve()
+    return is_bundled and Path(name_or_path).name.startswith("fuzz-")
+
+
+def lasting_name(name_or_path: str | Path) -> str | Path:
+    """Return what names the same scenario from any folder. A search is more than its file."""
+    path = find(name_or_path)
+    is_file = path == Path(name_or_path)
+    return name_or_path if is_search(name_or_path) and not is_file else path.absolute()
 
 
 def _not_found_error(text: str, bundled: Iterable[str]) -> ScenarioError:
@@ -164,7 +188,8 @@ def load(name_or_path: str | Path) -> Scenario:
         ScenarioError: If the scenario is missing or invalid. It lists every validation error.
     """
     path = find(name_or_path)
-    return _warn_of_likely_mistakes(from_bytes(_content(path), path))
+    scenario = _warn_of_likely_mistakes(from_bytes(_content(path), path))
+    return _with_origin(scenario, name_or_path, {}) if is_search(name_or_path) else scenario
 
 
 def _warn_of_likely_mistakes(scenario: Scenario) -> Scenario:
@@ -196,12 +221,19 @@ def trust_commands(path: Path, kind: str | None = None) -> None:
             from_value({**raw, **alone}, find(path))
 
 
-def scenario_of(wanted: ScenarioLike, changes: Mapping[str, Any] | None = None) -> Scenario:
+def scenario_of(
+    wanted: ScenarioLike,
+    changes: Mapping[str, Any] | None = None,
+    *,
+    prefers_portable: bool = False,
+) -> Scenario:
     """Return a scenario from a name, path, mapping or `Scenario`, with overrides applied.
 
     Args:
         wanted: The scenario in any of these forms.
         changes: New values by dotted path, such as ``{"link.loss": "5%"}``.
+        prefers_portable: Whether a search gives a class that does not extend its protocol the
+            portable file, even if the bundled one accepts that class.
 
     Raises:
         ScenarioError: If the scenario or an override is invalid.
@@ -215,7 +247,12 @@ def scenario_of(wanted: ScenarioLike, changes: Mapping[str, Any] | None = None) 
     if not changes:
         return wanted if isinstance(wanted, Scenario) else load(wanted)
     if isinstance(wanted, Scenario):
-        return from_value(_changed(wanted.written, changes, wanted.source), wanted.source)
+        origin = wanted.origin
+        if origin and origin.raw == wanted.raw and (KEY in changes or not origin.changes):
+            return _load_search(origin.name, {**origin.changes, **changes}, prefers_portable)
+        return from_value(with_overrides(wanted.written, changes), wanted.source)
+    if is_search(wanted):
+        return _warn_of_likely_mistakes(_load_search(wanted, changes, prefers_portable))
     # An override of a graph's options must apply before the graph's file is replaced by its data.
     rereads_graph = not changes.keys().isdisjoint(GRAPH_OPTIONS)
     raw = read_raw(wanted, inline=not rereads_graph)
@@ -223,24 +260,23 @@ def scenario_of(wanted: ScenarioLike, changes: Mapping[str, Any] | None = None) 
     if rereads_graph and isinstance(topology, str) and names_graph(topology):
         raw["topology"] = {"graph": topology}
     path = find(wanted)
-    return _warn_of_likely_mistakes(from_value(_changed(raw, changes, path), path))
+    return _warn_of_likely_mistakes(from_value(with_overrides(raw, changes), path))
 
 
-def _changed(
-    raw: Mapping[str, Any], changes: Mapping[str, Any], source: Path | None
-) -> dict[str, Any]:
-    """Apply overrides. A bundled ``fuzz-*`` that they give another class is fitted to it."""
-    if "protocol" in changes and source is not None and _is_bundled_search(raw, source):
-        from splitbrain.scenarios.fitting.fit import with_fitted_overrides  # rarely needed
+def _load_search(name: str | Path, changes: Mapping[str, Any], prefers_portable: bool) -> Scenario:
+    """Build a search for the class, the release and the other settings in ``changes``."""
+    path = find(name)
+    raw = read_raw(file_in_release(path, release_in(changes)))
+    try:
+        data = foreign_data(raw, changes) if prefers_portable else None
+    except FieldError as error:
+        raise ScenarioError(_problems(error.errors, _IN_MEMORY, None)) from None
+    scenario = from_value(fitted_data(raw, changes), path) if data is None else from_value(data)
+    return _with_origin(scenario, name, changes)
 
-        return with_fitted_overrides(dict(raw), changes)
-    return with_overrides(raw, changes)
 
-
-def _is_bundled_search(raw: Mapping[str, Any], source: Path) -> bool:
-    """Return whether data is that of a bundled scenario that draws parameters, as we wrote it."""
-    is_bundled = source.resolve().parent == FOLDERS["hunts"].resolve()
-    return is_bundled and source.stem.startswith("fuzz-") and raw == read_raw(source)
+def _with_origin(scenario: Scenario, name: str | Path, changes: Mapping[str, Any]) -> Scenario:
+    return replace(scenario, origin=SearchOrigin(name, dict(changes), deepcopy(scenario.raw)))
 
 
 def load_scenario(name: str, changes: Sequence[str] = ()) -> Scenario:

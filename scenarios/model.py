@@ -136,6 +136,14 @@ class ControlFinding(NamedTuple):
     why: str = ""
 
 
+class SearchOrigin(NamedTuple):
+    """The name and the overrides from which a search was built, and the data that they gave."""
+
+    name: str | Path
+    changes: Mapping[str, Any]
+    raw: Mapping[str, Any]
+
+
 @dataclass(frozen=True, slots=True)
 class Scenario:
     """A validated experiment: protocol, cluster, network, workload, faults and checks.
@@ -191,6 +199,7 @@ class Scenario:
             the check ``recovers`` can extend it in place. A sweep sets it.
         control: Internal. What the bundled Raft has shown about this scenario.
         ends_early: Whether a run that holds may end before ``duration_us``.
+        origin: Internal. How a search was loaded, so that another ``release`` can load its own.
     """
 
     name: str
@@ -232,6 +241,7 @@ class Scenario:
     takes_measures: bool = field(default=False, kw_only=True, repr=False)
     control: ControlFinding = field(default=ControlFinding(), kw_only=True, repr=False)
     ends_early: bool = field(default=False, kw_only=True, repr=False)
+    origin: SearchOrigin | None = field(default=None, kw_only=True, repr=False, compare=False)
 
     @property
     def written(self) -> Mapping[str, Any]:

@@ -391,6 +391,12 @@ def parse_release(value: object) -> Release:
     return release
 
 
+def release_in(data: Mapping[str, Any]) -> Release:
+    """Return the release that unvalidated data names. The loader reports an invalid one."""
+    release = _release_of(data.get(KEY))
+    return CURRENT if release is None else min(release, CURRENT)
+
+
 def release_overrides(stored: Mapping[str, Any], version: object) -> dict[str, str]:
     """Return the overrides under which a scenario runs as it did when ``version`` stored it.
 

@@ -29,7 +29,7 @@ def bugs() -> Iterator[Search]:
         if case.label == "broken":
             overrides = {"protocol": case.path, **case.settings}
             groups = ("bugs", "changes", case.sample)
-            yield Search(case.name, scenario_of_class(case.path), overrides, groups)
+            yield Search(case.name, scenario_of_class(case.path)[0], overrides, groups)
 
 
 def correct_protocols() -> Iterator[Search]:

@@ -9,37 +9,32 @@ from typing import Any
 from splitbrain.scenarios.fitting.dependent_settings import with_default_pinned
 from splitbrain.scenarios.fitting.detectors import detection_factor, with_estimator_defaults
 from splitbrain.scenarios.fitting.times import time_factors, with_scaled_times
-from splitbrain.scenarios.process.class_under_test import under_test
-from splitbrain.scenarios.process.registry import resolve
+from splitbrain.scenarios.process.class_under_test import ClassUnderTest
 from splitbrain.scenarios.reading.overrides import with_overrides
 from splitbrain.scenarios.reading.setting_paths import Raw, check_id, resolve_path
-from splitbrain.scenarios.releases import CURRENT, KEY, parse_release
 from splitbrain.scenarios.runs.fitting_record import FITTED, Fitting
 from splitbrain.sim.validation import FieldError, Path
 
 
-def with_fitted_overrides(raw: Raw, changes: Mapping[str, Any]) -> Raw:
-    """Fit the data of a bundled ``fuzz-*`` to the overrides' ``protocol``, and apply them.
+def with_fitted_overrides(raw: Raw, tested: ClassUnderTest, changes: Mapping[str, Any]) -> Raw:
+    """Fit the data of a search to the subclass that the overrides name, and apply them.
 
     Raises:
         ScenarioError: If the path of an override is invalid.
     """
     unfitted = with_overrides(raw, changes)
-    cls = _users_subclass(raw, unfitted)
-    if cls is None:
-        return unfitted
     overridden = list(_resolved_paths(unfitted, changes))
     own_parameters = [path for path in overridden if path[0] == "parameters"]
     defaults = [
         default
-        for default in under_test(cls).defaults
+        for default in tested.defaults
         if not _is_overridden(default.key, own_parameters, unfitted)
     ]
     if not (defaults or own_parameters):
         return unfitted  # the bounds were written for these parameters
 
-    bundled = raw["protocol"]
-    raw = {**raw, "protocol": changes["protocol"]}
+    bundled = tested.family
+    raw = {"parameters": {}, "draw": {}, **raw, "protocol": unfitted["protocol"]}
     factors = time_factors(raw, bundled, defaults)
     if bundled == "heartbeat" and any(default.key == "detectors" for default in defaults):
         factors = factors._replace(schedule=max(factors.schedule, detection_factor(raw, defaults)))
@@ -55,20 +50,6 @@ def with_fitted_overrides(raw: Raw, changes: Mapping[str, Any]) -> Raw:
         own_checks=_changed_checks(fitted, changes),
     )
     return {**fitted, FITTED: record.to_value()}
-
-
-def _users_subclass(raw: Raw, changed: Raw) -> type | None:
-    """Return the class of the changed scenario, if it is to be fitted to that class."""
-    try:
-        release = parse_release(changed.get(KEY) or CURRENT)
-        cls = resolve(changed["protocol"]).cls
-    except FieldError:  # the loader reports it
-        return None
-    tested = under_test(cls)
-    is_fitted = (
-        release.uses_class_defaults and tested.is_subclass and tested.family == raw["protocol"]
-    )
-    return cls if is_fitted else None
 
 
 def _resolved_paths(raw: Raw, changes: Mapping[str, Any]) -> Iterator[Path]:

@@ -13,7 +13,7 @@ from typing import Any
 from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.process.registry import resolve
-from splitbrain.scenarios.releases import CURRENT, KEY, parse_release
+from splitbrain.scenarios.releases import release_in
 from splitbrain.sim.validation import FieldError
 
 
@@ -69,13 +69,11 @@ class Profile:
 
 def _keys_set_by_class(raw: Mapping[str, Any]) -> list[str]:
     try:
-        release = parse_release(raw.get(KEY) or CURRENT)
         cls = resolve(raw.get("protocol")).cls
     except FieldError:  # the loader reports it
         return []
-    return (
-        [default.key for default in under_test(cls).defaults] if release.uses_class_defaults else []
-    )
+    defaults = under_test(cls).defaults if release_in(raw).uses_class_defaults else []
+    return [default.key for default in defaults]
 
 
 PROFILES = (

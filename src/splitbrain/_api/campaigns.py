@@ -27,7 +27,7 @@ from splitbrain.report.campaign import MAX_EXPLAINED_KINDS
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.needed_options import needs_lines
 from splitbrain.scenarios.checks.violation_kinds import SeedsByKind, current_kind
-from splitbrain.scenarios.loader import ScenarioLike, find
+from splitbrain.scenarios.loader import ScenarioLike, lasting_name
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.yaml import yaml_text
 from splitbrain.scenarios.runs.result import RunResult
@@ -47,7 +47,7 @@ from splitbrain.views.plots.campaign_and_sweep_results import read_multi_run_fol
 class Baseline:
     """A campaign's inputs and failure rates, against which a later bug fix is evaluated."""
 
-    source: Path | Scenario
+    source: str | Path | Scenario
     overrides: Mapping[str, Any]
     failures: Mapping[str, KnownFailure]
     interactive: Mapping[str, object]
@@ -195,9 +195,9 @@ def campaign(
     stop, seed_s = Stop(stop_after, seconds(time)), seconds(seed_time)
     wanted, overrides = without_class(wanted, dotted(changes))
     scenario, overrides = _load_with_runtimes(wanted, overrides, seed_s)
-    source: Path | Scenario
+    source: str | Path | Scenario
     if isinstance(wanted, str | Path):
-        source, name = find(wanted).absolute(), str(wanted)
+        source, name = lasting_name(wanted), str(wanted)
     else:
         source, overrides = scenario, {}
         name = scenario.name if out is None else str(Path(out, SCENARIO))

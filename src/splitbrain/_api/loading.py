@@ -77,8 +77,10 @@ def dotted(changes: Mapping[str, Any]) -> dict[str, Any]:
     return {name.replace("__", "."): with_references(value) for name, value in changes.items()}
 
 
-def load_with(wanted: ScenarioLike | type, overrides: Mapping[str, Any]) -> Scenario:
-    """Load a scenario like `load`, with overrides keyed by dotted path."""
+def load_with(
+    wanted: ScenarioLike | type, overrides: Mapping[str, Any], *, prefers_portable: bool = False
+) -> Scenario:
+    """Load a scenario like `load`, with overrides keyed by dotted path; see `scenario_of`."""
     drop_stale_code()
     source, overrides = without_class(wanted, overrides)
     is_written_in_python = isinstance(source, Mapping) and _holds_code(source.get("protocol"))
@@ -89,7 +91,9 @@ def load_with(wanted: ScenarioLike | type, overrides: Mapping[str, Any]) -> Scen
         if folder not in FOLDERS.values() and str(folder.resolve()) not in sys.path:
             sys.path.append(str(folder.resolve()))
     with remembering_trust() if is_written_in_python else nullcontext():
-        scenario = scenario_of(source, with_references(overrides))
+        scenario = scenario_of(
+            source, with_references(overrides), prefers_portable=prefers_portable
+        )
     remember(scenario.raw)
     return scenario
 
@@ -103,9 +107,10 @@ def without_class(
         return name, {**dict(map(parse_assignment, implied)), **overrides}
     if not callable(source):
         return source, overrides
-    if (scenario := fuzzing_scenario_of(source)) is None:
+    if (search := fuzzing_scenario_of(source)) is None:
         raise ArgumentError(f"expected {EXPECTED}, got {source!r}; {_advice_for(source)}")
-    return scenario, {"protocol": reference(source), **overrides}
+    scenario, path = search
+    return scenario, {path: reference(source), **overrides}
 
 
 def _advice_for(code: object) -> str:

@@ -23,6 +23,7 @@ from typing import Any, NamedTuple
 
 from hypothesis import strategies as st
 
+from splitbrain._api.loading import dotted, load_with
 from splitbrain._runtime.error_attribution import RunError
 from splitbrain._runtime.example_tally import OPEN, Tally, record_not_tried
 from splitbrain.scenarios.auto.generator import lacks_permanent_crash
@@ -39,8 +40,7 @@ from splitbrain.sim.units import format_duration, parse_probability
 from splitbrain.sim.validation import FieldError
 from splitbrain.testing.assertions import count_example
 from splitbrain.testing.examples import run_example
-from splitbrain.testing.local_code import load, with_local_code, with_named_code
-from splitbrain.testing.portable import load_portable
+from splitbrain.testing.local_code import with_local_code, with_named_code
 
 _WITHOUT_EFFECT = ("text", "seeds", "drawn")
 _MAX_TEMPLATES = 64
@@ -86,8 +86,9 @@ class _Drawn(NamedTuple):
 class ScenarioExamples:
     """Draws from the scenario in ``path``, with ``changes``, which may hold strategies."""
 
-    def __init__(self, path: Path, changes: Mapping[str, Any]) -> None:
-        self._path, self._changes = path, changes
+    def __init__(self, path: str | Path, changes: Mapping[str, Any]) -> None:
+        self._path = path.resolve() if isinstance(path, Path) else path
+        self._changes = changes
         self._templates: dict[str, Scenario] = {}
         self._latest = _Drawn(None, 0, {})
 
@@ -136,7 +137,8 @@ class ScenarioExamples:
             if "nemesis" not in read_raw(self._path):
                 changes = {"nemesis": AUTO, **changes}
             with validating_values_late():
-                template = load_portable(self._path, changes) or load(self._path, **changes)
+                overrides = dotted(with_named_code(changes))
+                template = load_with(self._path, overrides, prefers_portable=True)
             self._templates[key] = template
         return self._templates[key]
 

@@ -9,7 +9,7 @@ from typing import Any
 
 from hypothesis import strategies as st
 
-from splitbrain.scenarios.loader import find
+from splitbrain.scenarios.loader import lasting_name
 from splitbrain.scenarios.process.core_protocols import core_protocol
 from splitbrain.scenarios.process.registry import PROTOCOLS
 from splitbrain.sim.testing.arguments import Argument, has_strategy
@@ -113,7 +113,7 @@ def _generator(
     if isinstance(subject, str | Path) and not _names_protocol(subject):
         beside_test = folder / subject
         is_beside = bool(beside_test.suffix) and beside_test.is_file()
-        return ScenarioExamples(find(beside_test if is_beside else subject).resolve(), keys)
+        return ScenarioExamples(lasting_name(beside_test if is_beside else subject), keys)
     if subject is None and "protocol" not in keys:
         raise FieldError(None, 'a scenario such as "fuzz-raft", or a protocol')
     if subject is not None and "protocol" in keys:

@@ -1,0 +1,14 @@
+name: fuzz-heartbeat
+title: Fuzz a failure detector
+link: {latency: 1ms..5ms}
+nemesis: auto
+time_scale: 1T
+draw:
+  nodes: [3, 3, 4]
+  time_scale: [1T, 2T]
+  clocks: [null, {n2: {offset: 2m}, n3: {offset: 1h}}]
+checks:
+  # An adaptive detector may have learned to wait several times as long as the faults lasted.
+  - strong-completeness: {bound: 90T}
+  - eventual-strong-accuracy: {bound: 30T}
+duration: 20T

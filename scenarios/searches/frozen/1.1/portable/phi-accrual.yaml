@@ -1,0 +1,15 @@
+name: fuzz-phi-accrual
+title: Fuzz an accrual failure detector, also on links with jitter
+link: {latency: 1ms..5ms}
+nemesis: auto
+time_scale: 1T
+draw:
+  nodes: [3, 3, 4]
+  link.latency: [1ms..5ms, 5ms, 0.01T..0.5T]
+  time_scale: [1T, 2T]
+  clocks: [null, {n2: {offset: 2m}, n3: {offset: 1h}}]
+checks:
+  # One long gap in a short window makes the detector wait several times as long as that gap.
+  - strong-completeness: {bound: 90T}
+  - eventual-strong-accuracy: {bound: 30T}
+duration: 20T

@@ -1,0 +1,21 @@
+name: fuzz-raft
+title: Fuzz a Raft server with a fixed membership
+link: {latency: 1ms..5ms}
+traffic:
+  {clients: 3, think: 0.5T, machine: kv, keys: 2, until: 14T,
+   client: {deadline: null, timeout: 1T, backoff: {base: 0.05T, cap: 0.5T}}}
+nemesis: auto
+time_scale: 1T
+draw:
+  nodes: [3, 3, 3, 4, 5]
+  link.latency: [1ms..5ms, 1ms..20ms]
+  traffic.client.timeout: [1T, 0.3T]
+  time_scale: [1T, 1T, 0.4T]
+  disk: [null, null, {sync: 1ms..4ms}]
+checks:
+  - replicated-log
+  - linearizable
+  - progress: {bound: 20T}
+  - eventual-leader: {bound: 20T}
+  - recovers: {tolerates: minority}
+duration: 16T

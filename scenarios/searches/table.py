@@ -1,0 +1,70 @@
+"""The search of each bundled protocol: the scenario that tests its paper's main claim."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import NamedTuple
+
+
+class Search(NamedTuple):
+    """A scenario in ``hunts/``, and the protocol's kind of node there, if it has several."""
+
+    scenario: str
+    node_kind: str = ""
+
+    @property
+    def protocol_path(self) -> str:
+        """The path of the override that replaces the protocol's class."""
+        return f"protocol.{self.node_kind}" if self.node_kind else "protocol"
+
+
+SEARCHES: Mapping[str, Search] = {
+    "heartbeat": Search("fuzz-heartbeat"),
+    "rumor": Search("fuzz-rumor"),
+    "raft": Search("fuzz-raft"),
+    "two-phase-commit": Search("fuzz-two-phase-commit"),
+    # Failure detection, membership and dissemination
+    "ping-ack": Search("fuzz-ping-ack"),
+    "gossip-heartbeat": Search("fuzz-gossip-heartbeat"),
+    "anti-entropy": Search("fuzz-anti-entropy"),
+    "swim": Search("fuzz-swim"),
+    "lifeguard": Search("fuzz-lifeguard"),
+    # Commit and consensus
+    "three-phase-commit": Search("hunt-three-phase"),
+    "paxos-commit": Search("hunt-paxos-commit"),
+    "paxos": Search("hunt-ballots"),
+    "multi-paxos": Search("fuzz-multi-paxos"),
+    "ben-or": Search("hunt-coins"),
+    # Byzantine faults and elections
+    "pbft": Search("hunt-pbft"),
+    "bully": Search("hunt-victors"),
+    "chang-roberts": Search("hunt-ring"),
+    "omega": Search("hunt-omega"),
+    # Broadcast and ordering
+    "flooding": Search("hunt-flooding"),
+    "fifo-broadcast": Search("hunt-fifo-broadcast"),
+    "causal-broadcast": Search("hunt-causal-broadcast"),
+    "total-order-broadcast": Search("hunt-total-order-broadcast"),
+    "clocks": Search("hunt-clocks"),
+    "ricart-agrawala": Search("hunt-late-replies"),
+    "chandy-lamport": Search("hunt-bank-snapshots"),
+    # Replication
+    "local-reads": Search("hunt-local-reads"),
+    "crdt": Search("hunt-set-news"),
+    "crdt-operations": Search("hunt-shared-text"),
+    "abd": Search("hunt-abd"),
+    "dynamo": Search("hunt-quorums"),
+    "single-copy": Search("hunt-single-copy"),
+    "view-service": Search("hunt-views", "view_service"),
+    "primary-backup": Search("hunt-views", "server"),
+    "chain-master": Search("hunt-chain", "master"),
+    "chain-replication": Search("hunt-chain", "server"),
+    "web-server": Search("hunt-caches", "web"),
+    "web-cache": Search("hunt-caches", "cache"),
+    "web-database": Search("hunt-caches", "database"),
+    # Training
+    "ring-all-reduce": Search("hunt-all-reduce"),
+    "training-scheduler": Search("hunt-training-hangs", "scheduler"),
+    "training-worker": Search("hunt-training-hangs", "worker"),
+}
+"""The searches by registered protocol. ``fuzz-NAME`` names one, whatever its file is called."""
