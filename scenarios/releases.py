@@ -5,6 +5,7 @@ scenario key ``release``, which then travels with the scenario: to a campaign's 
 shrinker, and into the files that they write. Code that changes what a seed produces asks
 ``scenario.release`` through a property of its own, so that this module lists all such changes.
 A new kind of fault needs none, because its row in ``sim/faults/nemesis_kinds.py`` names a release.
+Nor does a change to a ``fuzz-*`` file, because earlier releases load their frozen copies.
 
 A correction of a verdict, a metric or a text gets no property, because a wrong result is not worth
 repeating. Some existing properties do change the verdict of a run with the same events, and they
@@ -241,11 +242,6 @@ class Release(NamedTuple):
         return self >= (0, 8)
 
     @property
-    def draws_keep_alive(self) -> bool:
-        """Whether ``fuzz-raft`` draws Raft's option ``keep_alive``."""
-        return self >= (0, 8)
-
-    @property
     def awaits_late_detection(self) -> bool:
         """Whether ``nemesis: auto`` lengthens a run if ``memory`` excuses a late detection."""
         return self >= (0, 8)
@@ -278,23 +274,8 @@ class Release(NamedTuple):
 
     @property
     def replays_old_messages(self) -> bool:
-        """Whether ``nemesis: auto`` delivers old messages, and ``fuzz-2pc`` tests AC4."""
+        """Whether ``nemesis: auto`` delivers old messages."""
         return self >= (1, 0)
-
-    @property
-    def draws_aimed_cases(self) -> bool:
-        """Whether ``fuzz-*`` has aimed cases, and longer bounds for a detector's subclass."""
-        return self >= (1, 1)
-
-    @property
-    def deals_draws(self) -> bool:
-        """Whether ``fuzz-*`` deals an entry's values to the seeds like cards from a deck."""
-        return self >= (1, 1)
-
-    @property
-    def omits_switched_off_calls(self) -> bool:
-        """Whether ``fuzz-*`` never calls an operation whose ``workload`` entries are all off."""
-        return self >= (1, 1)
 
     @property
     def uses_class_defaults(self) -> bool:

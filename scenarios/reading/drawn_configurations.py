@@ -47,6 +47,7 @@ from splitbrain.scenarios.reading.draw_syntax import (
     parse_draw,
 )
 from splitbrain.scenarios.reading.errors import Problem, ScenarioError
+from splitbrain.scenarios.reading.former_entries import has_entry
 from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain.scenarios.reading.scenario import read_scenario
 from splitbrain.scenarios.reading.setting_paths import (
@@ -188,7 +189,7 @@ class _ConfigurationSpace:
         # of a parameter select the same stream.
         stream = f"draw/{self._stream_name(name)}"
         dealing = self.base.raw["draw"].get(DEALING)
-        if dealing and self.base.release.deals_draws and name not in dealing["except"]:
+        if dealing and has_entry(self.base.release, DEALING) and name not in dealing["except"]:
             return dealt(stream, count, seed)
         return int(Streams(seed)[stream].random() * count)
 

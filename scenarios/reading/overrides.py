@@ -22,6 +22,7 @@ from splitbrain.scenarios.reading.draw_syntax import (
     parse_draw,
 )
 from splitbrain.scenarios.reading.errors import Problem, ScenarioError
+from splitbrain.scenarios.reading.former_entries import without_later_entries
 from splitbrain.scenarios.reading.graphs import names_graph, without_node_ids
 from splitbrain.scenarios.reading.setting_paths import (
     Raw,
@@ -33,7 +34,7 @@ from splitbrain.scenarios.reading.setting_paths import (
 )
 from splitbrain.scenarios.reading.yaml import read_yaml
 from splitbrain.scenarios.reading.yaml_events import UnreadableError
-from splitbrain.scenarios.releases import CURRENT, parse_release
+from splitbrain.scenarios.releases import release_in
 from splitbrain.sim.validation import FieldError, unknown_name_error
 
 _OFF = "off"
@@ -87,7 +88,7 @@ def with_overrides(raw: Mapping[str, Any], changes: Mapping[str, Any]) -> Raw:
     changed: Raw = deepcopy(dict(raw))
     if names_graph(changes.get("topology")) and not isinstance(changed.get("nodes"), int):
         changed = without_node_ids(changed)
-    changed = _without_later_entries(changed, changes.get("release", changed.get("release")))
+    changed = without_later_entries(changed, release_in({**changed, **changes}))
     if changes.get("duration") is not None:  # whoever sets a duration wants all of it
         changed.pop(ENDS_EARLY, None)
     errors: list[FieldError] = []
@@ -124,28 +125,6 @@ def _rank_of_override(override: tuple[str, Any]) -> int:
 
 def _is_off(path: str, value: object) -> bool:
     return path.startswith("draw.") and value == _OFF
-
-
-def _without_later_entries(raw: Raw, release: object) -> Raw:
-    """Remove the entries that ``fuzz-*`` gained after the scenario's release."""
-    with suppress(FieldError):  # the loader reports it
-        if not parse_release(CURRENT if release is None else release).draws_aimed_cases:
-            raw = _without_late_transactions(raw)
-            raw.pop(ENDS_EARLY, None)
-            for name in (*AIMED_ENTRIES, DEALING):
-                if name in _entries(raw):
-                    raw = _with_entry(raw, name, None)
-    return raw
-
-
-def _without_late_transactions(raw: Raw) -> Raw:
-    """Remove the check that ``fuzz-2pc`` gained together with the entry `DEALING`."""
-    checks = raw.get("checks")
-    is_bundled = raw.get("name") == "fuzz-two-phase-commit" and DEALING in _entries(raw)
-    if not (is_bundled and isinstance(checks, list)):
-        return raw
-    later = {"recovers": {"tolerates": "auto"}}
-    return {**raw, "checks": [check for check in checks if check != later]}
 
 
 def _entries(raw: Raw) -> Mapping[str, Any]:

@@ -1,4 +1,4 @@
-"""Leaves out the choices of ``fuzz-*`` that do not fit the class under test, or the release.
+"""Leaves out the choices of ``fuzz-*`` that do not fit the class under test.
 
 Suppose that a variant of Raft keeps its term only in memory, as the seeded bug ``term-not-durable``
 does. Two choices need that term on disk: one starts the servers with a stored term, and the other
@@ -21,35 +21,30 @@ from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.factory import NotDurableError
 from splitbrain.scenarios.reading.draw_syntax import (
-    AIMED_ENTRIES,
     SUBCLASS_SLACK,
     Choices,
     Dimension,
     Settings,
     parse_draw,
 )
+from splitbrain.scenarios.reading.former_entries import KEEP_ALIVE, has_entry
 from splitbrain.scenarios.reading.scenario import read_scenario
 from splitbrain.scenarios.reading.setting_paths import with_values
 from splitbrain.scenarios.reading.yaml import read_yaml
 from splitbrain.sim.validation import FieldError
 
 _FUZZ_RAFT = Path(__file__).parent.parent / "hunts" / "fuzz-raft.yaml"
-_KEEP_ALIVE = "bundled_raft_keep_alive"  # an entry that ``fuzz-raft`` gained after release 0.7
-_NO_FAULTS = "bundled_commit_without_faults"  # one that ``fuzz-2pc`` gained after release 0.9
 _DISKS = "disks_at_start"
 
 
 def applicable_dimensions(scenario: Scenario) -> dict[str, Dimension]:
     """Parse a scenario's ``draw`` section, without the bundled choices that do not fit it."""
-    dimensions = parse_draw(scenario.raw.get("draw"))
-    if _KEEP_ALIVE in dimensions and not _draws_keep_alive(scenario):
-        del dimensions[_KEEP_ALIVE]
-    if not scenario.release.draws_aimed_cases:
-        dimensions = {name: one for name, one in dimensions.items() if name not in AIMED_ENTRIES}
+    parsed = parse_draw(scenario.raw.get("draw"))
+    dimensions = {name: one for name, one in parsed.items() if has_entry(scenario.release, name)}
+    if KEEP_ALIVE in dimensions and not _draws_keep_alive(scenario):
+        del dimensions[KEEP_ALIVE]
     if _has_only_bundled_classes(scenario):
         dimensions.pop(SUBCLASS_SLACK, None)
-    if not scenario.release.replays_old_messages:
-        dimensions.pop(_NO_FAULTS, None)
     disks = dimensions.get(_DISKS)
     if isinstance(disks, Choices):
         # An empty alternative takes the place of a skipped one, because the number of alternatives
@@ -67,13 +62,13 @@ def _has_only_bundled_classes(scenario: Scenario) -> bool:
 
 
 def _draws_keep_alive(scenario: Scenario) -> bool:
-    """Return whether the entry `_KEEP_ALIVE` applies.
+    """Return whether the entry `KEEP_ALIVE` applies.
 
     A user's variant of Raft may predate the option, or have a parameter of the same name.
     """
     from splitbrain.protocols.consensus.raft.keep_alive import KeepAlive, KeepAlives
 
-    if not (_has_only_bundled_classes(scenario) and scenario.release.draws_keep_alive):
+    if not _has_only_bundled_classes(scenario):
         return False
     needed = set(declared_fields(KeepAlive) or ())
     senders = (cls for cls in scenario.kinds.classes if issubclass(cls, KeepAlives))

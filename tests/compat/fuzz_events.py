@@ -14,11 +14,10 @@ from typing import Any, NamedTuple
 from hypothesis import given, settings
 
 import splitbrain as sb
+from splitbrain._api.loading import dotted, load_with
 from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
-from splitbrain.scenarios.loader import find
 from splitbrain.scenarios.reading.drawn_configurations import validating_values_late
 from splitbrain.testing import scenarios
-from splitbrain.testing.portable import load_portable
 from tests.compat import fuzzed_classes
 
 SEEDS = (1, 2, 4)
@@ -37,8 +36,7 @@ class Search(NamedTuple):
     def runs(self, release: str | None) -> list[sb.RunResult]:
         overrides = {**self.overrides, "release": release}
         with validating_values_late():
-            portable = load_portable(find(self.scenario).resolve(), overrides)
-            scenario = portable or sb.load(self.scenario, **overrides)
+            scenario = load_with(self.scenario, dotted(overrides), prefers_portable=True)
         return [sb.run(scenario, seed) for seed in SEEDS]
 
 
