@@ -1,4 +1,4 @@
-"""A subclass of a core protocol stands for that protocol's fuzzing scenario."""
+"""A subclass of a bundled protocol stands for that protocol's fuzzing scenario."""
 
 import json
 import re
@@ -146,6 +146,8 @@ def printed_commands(text):
         ("Commit", "fuzz-2pc"),
         ("Beats", "fuzz-heartbeat"),
         ("Gossip", "fuzz-gossip"),
+        ("Members", "fuzz-swim"),
+        ("ThreePhases", "fuzz-three-phase-commit"),
     ],
 )
 @pytest.mark.slow
@@ -154,6 +156,10 @@ def test_class_loads_as_its_fuzzing_scenario(ideas, name, scenario):
     assert expected["protocol"] == f"ideas:{name}"
     assert sb.load(getattr(ideas, name), link__loss="1%").raw == expected
     assert sb.load(f"ideas:{name}", link__loss="1%").raw == expected
+
+
+def test_class_of_one_kind_of_node_replaces_only_that_kind(ideas):
+    assert sb.load(ideas.Link).raw["protocol"] == {"master": "chain-master", "server": "ideas:Link"}
 
 
 def test_plugin_name_stands_for_its_class(monkeypatch):
@@ -285,9 +291,6 @@ def test_hypothesis_draws_the_scenarios_of_the_class(ideas):
 @pytest.mark.parametrize(
     ("name", "tested"),
     [
-        ("Members", "Members"),
-        ("ThreePhases", "ThreePhases"),
-        ("Link", "Link"),
         ("Waits", "Waits"),
         ("Store", "Store"),
         ("Tickets", "Tickets"),
