@@ -4,7 +4,7 @@ text: |
   Each seed draws the cluster size, both quorum sizes, the timeouts, the clients, disk latency and
   clock drift. Only one value may be chosen for each slot, no acceptor may vote above its promise,
   the history must be linearizable, every operation must succeed, and the servers must end with one
-  leader and equal state machines.
+  leader and equal state machines. Some seeds aim at stale reads around a change of leader.
 protocol: multi-paxos
 parameters: {election_timeout: [100ms, 200ms], heartbeat: 40ms}
 nodes: 3
@@ -45,6 +45,31 @@ draw:
     - [{at: 0s, until: 2500ms, link: all, loss: 25%, optional: true}]
     - [{at: 0s, until: 2500ms, link: [c1, c2], duplicate: 20%, duplicate_by: 500ms, optional: true}]
   bundled_dealing: {except: []}  # consecutive seeds try every value of each entry
+  bundled_aimed_cases:  # applied last; scenarios/reading/aimed_cases.py explains them
+    one_of:
+      - {}
+      - {}
+      # Leaders are replaced while their clients, which share one key, can still reach them.
+      - faults+:
+          - {at: 500ms, every: 500ms, repeat: 4, for: 350ms, partition: {isolate: leader},
+             optional: true}
+        needs: {traffic.machine: kv}
+        traffic.keys: 1
+        traffic.mix: {get: 85%, put: 15%}
+        traffic.clients: 6
+        traffic.think: 1ms..60ms
+        traffic.client.timeout: 60ms
+      # A leader fails just after it has answered, so its successor must first recover that slot.
+      - faults+:
+          - {at: 500ms, until: 2500ms, after: {sends: Response, skip: 10}, repeat: 5, for: 200ms,
+             crash: trigger, optional: true}
+        needs: {traffic.machine: kv}
+        traffic.keys: 1
+        traffic.mix: {get: 50%, put: 50%}
+        traffic.clients: 5
+        traffic.client.timeout: 80ms
+        traffic.client.backoff.cap: 20ms
+        link.latency: 10ms..20ms
 nemesis: auto
 time_scale: 150ms
 checks:

@@ -217,13 +217,13 @@ _CAUGHT_BY: Mapping[tuple[str, str], Mapping[str, tuple[str, ...] | str]] = {
         "BelievesOneReply": ("pbft-lying-replica",),
     },
     ("three-phase-commit", "three_phase"): {
-        "SkipsPreCommit": ("three-phase-two-crashes",),
+        "SkipsPreCommit": ("three-phase-two-crashes", "fuzz-three-phase-commit"),
         "TerminatesOnStaleStates": ("three-phase-restart", "hunt-three-phase"),
         "HidesItsDecision": ("three-phase-total-failure", "hunt-three-phase"),
         "AbortsCommittable": ("hunt-three-phase",),
     },
     ("paxos-commit", "paxos_commit"): {
-        "AbortsAtTakeover": ("hunt-paxos-commit", "paxos-commit-partition"),
+        "AbortsAtTakeover": ("hunt-paxos-commit", "paxos-commit-partition", "fuzz-paxos-commit"),
         "BelievesOneAcceptor": ("hunt-paxos-commit",),
         "AcceptsLateVotes": ("hunt-paxos-commit",),
         "FixedBallotPeriods": ("paxos-commit-backoff", "hunt-paxos-commit"),
@@ -275,7 +275,7 @@ _CAUGHT_BY: Mapping[tuple[str, str], Mapping[str, tuple[str, ...] | str]] = {
         "TrustsTheLinks": ("set-news", "hunt-set-news"),
     },
     ("crdt-operations", "commutative"): {
-        "OverFifo": ("shared-text-partition", "hunt-shared-text"),
+        "OverFifo": ("shared-text-partition", "hunt-shared-text", "fuzz-crdt-operations"),
         "NamesLettersAgain": ("shared-text-partition", "hunt-shared-text"),
     },
     ("chain-replication", "chain"): {
@@ -336,7 +336,7 @@ _CAUGHT_BY: Mapping[tuple[str, str], Mapping[str, tuple[str, ...] | str]] = {
         "TakesFirstVote": ("paxos-storm",),
         "AcceptsAnyBallot": ("paxos-storm", "hunt-ballots"),
         "WaitsForOthers": _REGISTER_TESTS,
-        "AcceptedNotDurable": ("paxos-crashes", "hunt-ballots"),
+        "AcceptedNotDurable": ("paxos-crashes", "hunt-ballots", "fuzz-paxos"),
     },
     ("ben-or", "ben_or"): {
         "DecidesOnOneProposal": ("ben-or-crashes", "hunt-coins"),

@@ -30,9 +30,9 @@ SEARCHES: Mapping[str, Search] = {
     "swim": Search("fuzz-swim"),
     "lifeguard": Search("fuzz-lifeguard"),
     # Commit and consensus
-    "three-phase-commit": Search("hunt-three-phase"),
-    "paxos-commit": Search("hunt-paxos-commit"),
-    "paxos": Search("hunt-ballots"),
+    "three-phase-commit": Search("fuzz-three-phase-commit"),
+    "paxos-commit": Search("fuzz-paxos-commit"),
+    "paxos": Search("fuzz-paxos"),
     "multi-paxos": Search("fuzz-multi-paxos"),
     "ben-or": Search("hunt-coins"),
     # Byzantine faults and elections
@@ -51,7 +51,7 @@ SEARCHES: Mapping[str, Search] = {
     # Replication
     "local-reads": Search("hunt-local-reads"),
     "crdt": Search("hunt-set-news"),
-    "crdt-operations": Search("hunt-shared-text"),
+    "crdt-operations": Search("fuzz-crdt-operations"),
     "abd": Search("hunt-abd"),
     "dynamo": Search("hunt-quorums"),
     "single-copy": Search("hunt-single-copy"),

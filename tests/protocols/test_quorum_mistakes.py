@@ -30,6 +30,7 @@ IN_HUNTS = {
     ("counts-only-reports", "hunt-coins"): 12,
     ("reads-without-locks", "hunt-isolation"): 6,
     ("aborts-at-takeover", "hunt-paxos-commit"): 2,
+    ("aborts-at-takeover", "fuzz-paxos-commit"): 2,
     ("fixed-ballot-periods", "hunt-paxos-commit"): 15,
 }
 CASES = [

@@ -176,9 +176,14 @@ def test_model_checker_finds_a_split_decision_after_a_false_timeout() -> None:
     assert found.verdict == "violated" and "AC1: n2 decided abort" in found.why
 
 
-HUNT_SEEDS = {"terminates-on-stale-states": 9, "hides-its-decision": 44, "aborts-committable": 36}
+HUNT_SEEDS = {
+    ("terminates-on-stale-states", "hunt-three-phase"): 9,
+    ("hides-its-decision", "hunt-three-phase"): 44,
+    ("aborts-committable", "hunt-three-phase"): 36,
+    ("skips-pre-commit", "fuzz-three-phase-commit"): 4,
+}
 CAUGHT = [
-    (mistake.name, scenario, HUNT_SEEDS[mistake.name] if scenario == "hunt-three-phase" else 1)
+    (mistake.name, scenario, HUNT_SEEDS.get((mistake.name, scenario), 1))
     for mistake in SEEDED_BUGS.values()
     if mistake.protocol == "three-phase-commit"
     for scenario in mistake.scenarios

@@ -27,15 +27,19 @@ pytestmark = pytest.mark.slow
 # Together, the seeds of a scenario draw every alternative of each of its lists and `one_of`s.
 SEEDS = {
     "fuzz-anti-entropy": (1, 2, 3, 4, 5, 6, 7),
+    "fuzz-crdt-operations": (1, 2),
     "fuzz-gossip-heartbeat": (1, 2, 3, 4, 5, 6),
     "fuzz-heartbeat": (2, 3, 7, 9, 10, 16, 18, 36, 46),
     "fuzz-lifeguard": (1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13),
-    "fuzz-multi-paxos": (1, 2, 3, 4, 5, 6, 7, 8, 10),
+    "fuzz-multi-paxos": (1, 2, 3, 4, 5, 6, 7, 8, 10, 12),
+    "fuzz-paxos": (1, 2, 3),
+    "fuzz-paxos-commit": (1, 2, 3, 4),
     "fuzz-phi-accrual": (1, 8, 20, 22),
     "fuzz-ping-ack": (1, 2, 3, 4),
     "fuzz-raft": (9, 2, 7, 8, 10, 11, 19, 22, 62, 76, 89, 124, 145, 156, 86),
     "fuzz-rumor": (2, 3, 4, 6, 7, 8, 11, 25, 27, 28),
     "fuzz-swim": (1, 2, 3, 4, 5, 6, 7, 8),
+    "fuzz-three-phase-commit": (1, 2, 3, 4, 6),
     "fuzz-two-phase-commit": (2, 3, 5, 10, 12, 23),
 }
 FILES = {name: read_raw(name) for name in groups()["hunts"] if name.startswith("fuzz-")}
