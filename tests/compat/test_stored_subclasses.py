@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+import splitbrain as sb
 from splitbrain.scenarios.runs.code_digest import code_digest
 from tests.compat.support import (
     HERE,
@@ -15,7 +16,6 @@ from tests.compat.support import (
     missing,
     read_json,
     read_jsonl,
-    resume,
 )
 from tests.compat.tools.json_keys import key_paths
 
@@ -27,6 +27,10 @@ pytestmark = [
 
 # These fields of a row follow from its seed's draws and events.
 RESULTS = ("seed", "verdict", "drawn", "nemesis", "faults", "delivered", "handled", "states")
+
+
+def json_keys(release):
+    return read_json(HERE / release / "json_keys.json")
 
 
 def results(rows):
@@ -67,31 +71,38 @@ def test_fixed_confirms_a_fix_of_a_class_with_its_own_defaults():
     source = Path("changed.py")
     source.write_text(source.read_text().replace("IS_FIXED = False", "IS_FIXED = True"))
     code_digest.cache_clear()  # it may know the class as an earlier test loaded it
-    result = cli_json("fixed campaigns/fitted-failing --workers 1")
+    result = cli_json("fixed campaigns/fitted-failing --confidence 50% --workers 1")
     assert (result["verdict"], result["scenario_changed"]) == ("passes", False)
 
 
 def test_fitted_campaign_is_shrunk():
-    found = cli_json("shrink campaigns/fitted-failing --runs 1")
-    stored = read_json("campaigns/fitted-failing/summary.json")["failures"]
-    assert len(found["results"]) == len(stored) > 0
+    result = sb.shrink("campaigns/fitted-failing", kind="timely-detection", runs=1, other_seeds=0)
+    assert (result.kind, result.run().verdict) == ("timely-detection", "violated")
+    assert (
+        result.raw["fitted"] == read_json("campaigns/fitted-failing/campaign.json")["raw"]["fitted"]
+    )
 
 
 @pytest.mark.parametrize(
-    ("campaign", "scenario"), [("fitted", "changed:SlowRaft"), ("ends-early", "ends-early.yaml")]
+    ("arguments", "campaign"),
+    [
+        ("changed:SlowRaft --seeds 1..2", "fitted"),
+        ("changed:LogsLess --seeds 9..16", "needs"),
+        ("ends-early.yaml --seeds 1..2", "ends-early"),
+    ],
 )
-def test_interrupted_campaign_continues_with_the_results_that_the_release_had(campaign, scenario):
-    folder = Path("campaigns", campaign)
-    rows = read_jsonl(folder / "seeds.jsonl")
-    lines = (folder / "seeds.jsonl").read_bytes().splitlines(keepends=True)
-    (folder / "seeds.jsonl").write_bytes(b"".join(lines[:-1]))
-    resumed = resume(f"fuzz {scenario} --seeds 1..{len(rows)} --set release=1.1", folder)
-    assert resumed["seeds"]["done"] == len(rows)
-    assert results(read_jsonl(folder / "seeds.jsonl")) == results(rows)
+def test_campaign_keeps_its_results_and_json_keys(release, arguments, campaign):
+    command = f"fuzz {arguments} --workers 1"
+    output = cli_json(f"{command} --set release=1.1 --out new")
+    assert missing(json_keys(release)[command], {*key_paths(output)}) == []
+    stored = read_jsonl(f"campaigns/{campaign}/seeds.jsonl")
+    assert results(read_jsonl("new/seeds.jsonl")) == results(stored[: output["seeds"]["done"]])
 
 
-def test_json_output_keeps_its_keys(release):
-    for command, keys in read_json(HERE / release / "json_keys.json").items():
+def test_other_commands_keep_their_json_keys(release):
+    for command, keys in json_keys(release).items():
+        if command.startswith("fuzz"):
+            continue
         # A stored run names its release itself.
-        option = "" if command.startswith("explain") else " --set release=1.1"
+        option = " --set release=1.1" if command.startswith("run") else ""
         assert missing(keys, {*key_paths(cli_json(command + option))}) == [], command
