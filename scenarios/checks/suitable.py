@@ -1,8 +1,9 @@
 """Decide which checks can reach a verdict on a protocol, from its classes alone.
 
 A check suits a protocol that has what the check reads: the observations of its contract, some
-fields, or a history of operations. Protocols need not declare their observations, so the answer is
-an estimate. It serves only to write error messages, and never to refuse a check.
+fields, or a history of operations. Protocols need not declare their observations, so these are
+estimated from what their code mentions. The answer serves only to write error messages, and never
+to refuse a check.
 """
 
 from __future__ import annotations
@@ -13,13 +14,14 @@ from dataclasses import dataclass
 from splitbrain.protocols.commit.transactions import Transact
 from splitbrain.protocols.contract import declaration_of
 from splitbrain.protocols.spec import spec_of
+from splitbrain.protocols.values import Log, Map
 from splitbrain.scenarios.checks import contracts
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.definition import Check
 from splitbrain.scenarios.checks.isolation import PARAMETERS as ISOLATION_PARAMETERS
 from splitbrain.scenarios.checks.registry import watch_keys_of
+from splitbrain.scenarios.process.emitted_values import emitted_values
 from splitbrain.scenarios.process.node_kinds import Kinds
-from splitbrain.scenarios.process.value_classes import value_classes
 from splitbrain.scenarios.traffic.spec import COMMANDS
 
 
@@ -34,7 +36,7 @@ class _Features:
     @classmethod
     def of(cls, kinds: Kinds) -> _Features:
         classes = kinds.classes
-        found = {declaration_of(one).kind or one.__name__ for one in value_classes(classes)}
+        found = {declaration_of(one).kind or one.__name__ for one in emitted_values(classes)}
         declared = {kind for one in classes for kind in declaration_of(one).emits}
         operations = {operation for one in classes for operation in spec_of(one).operations}
         return cls(kinds, frozenset(found | declared), frozenset(operations))
@@ -67,7 +69,9 @@ class _Features:
 
     @property
     def has_log(self) -> bool:
-        return self.has_fields("log", "commit_index") or self.has_fields("chosen", "last_applied")
+        if self.has_fields("log", "commit_index") or self.has_fields("chosen", "last_applied"):
+            return True
+        return any(map(_has_chosen_slots, self.kinds.classes))
 
     @property
     def speaks_maelstrom(self) -> bool:
@@ -77,6 +81,12 @@ class _Features:
 def _has_field(cls: type, role: str) -> bool:
     name = declaration_of(cls).fields.get(role, role)
     return name is not None and (name in spec_of(cls).fields or hasattr(cls, name))
+
+
+def _has_chosen_slots(cls: type) -> bool:
+    """Return whether ``chosen`` starts as a log. In single-decree Paxos it is one value."""
+    name = declaration_of(cls).fields.get("chosen", "chosen")
+    return name is not None and isinstance(spec_of(cls).defaults.get(name), Log | Map | tuple)
 
 
 # The checks whose input neither a contract nor their parameters describe.

@@ -35,17 +35,18 @@ def value_classes(processes: Iterable[type]) -> Iterator[type]:
     visible = _members([*bases, *modules])
     yield from _values(visible)
     helpers = [one for one in visible if isinstance(one, (ModuleType, FunctionType, type))]
-    imported = dict.fromkeys(getmodule(one) for one in helpers if not _is_value(one))
+    imported = dict.fromkeys(getmodule(one) for one in helpers if not is_value_class(one))
     yield from _values(_members(imported))
 
 
 def _values(members: Iterable[object]) -> Iterator[type]:
-    return (one for one in members if isinstance(one, type) and _is_value(one))
+    return (one for one in members if isinstance(one, type) and is_value_class(one))
 
 
 def _members(namespaces: Iterable[object]) -> list[object]:
     return [value for one in namespaces if one is not None for value in vars(one).values()]
 
 
-def _is_value(cls: object) -> bool:
+def is_value_class(cls: object) -> bool:
+    """Return whether a class is a dataclass, a named tuple or a struct."""
     return is_dataclass(cls) or hasattr(cls, "_fields") or hasattr(cls, "__struct_fields__")

@@ -5,6 +5,7 @@ import re
 import pytest
 
 import splitbrain as sb
+from splitbrain.protocols.dissemination import rumor
 from splitbrain.scenarios.checks.bound_hints import bound_origin
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.suitable import suitable_checks
@@ -37,6 +38,48 @@ class Locker:
         ctx.observe(TookLock())
 
 
+@sb.process
+class Store:
+    """Shares its module with `TookLock`, but never emits it."""
+
+    chosen: sb.Log = sb.durable(sb.Log())
+
+    @sb.on(sb.Request)
+    def receive_request(self, ctx, src, m):
+        self.chosen = self.chosen.append(m.command)
+
+
+@sb.process
+class OneValue:
+    chosen: str | None = sb.durable(None)
+
+
+def announce(ctx):
+    ctx.observe(TookLock())
+
+
+@sb.process
+class LocksInFunction:
+    def on_start(self, ctx):
+        announce(ctx)
+
+
+@sb.process
+class LocksInInnerProcess:
+    me: sb.NodeId
+    locker: Locker = sb.inner(lambda outer: Locker(me=outer.me))
+
+
+class LocksInBase(Locker):
+    pass
+
+
+@sb.process
+class LearnsThroughModule:
+    def on_start(self, ctx):
+        ctx.observe(rumor.Learned("news"))
+
+
 def problem_of(protocol, checks, **more):
     with pytest.raises(ScenarioError) as raised:
         from_value({"protocol": protocol, "nodes": 3, "duration": "9s", "checks": checks, **more})
@@ -59,6 +102,15 @@ def checks_in(text):
         ("bully", {"eventual-leader", "one-leader-per-term"}),
         ("paxos", {"agreement", "progress"}),
         (f"{__name__}:Locker", {"mutual-exclusion"}),
+        (f"{__name__}:LocksInFunction", {"mutual-exclusion"}),
+        (f"{__name__}:LocksInInnerProcess", {"mutual-exclusion"}),
+        (f"{__name__}:LocksInBase", {"mutual-exclusion"}),
+        (f"{__name__}:LearnsThroughModule", {"delivered-to-all"}),
+        (f"{__name__}:OneValue", set()),
+        (
+            f"{__name__}:Store",
+            {"replicated-log", "linearizable", "sequential", "progress", "recovers"},
+        ),
         (
             "raft",
             {"replicated-log", "linearizable", "sequential", "progress", "recovers"}
