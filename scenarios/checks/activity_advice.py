@@ -5,11 +5,12 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from splitbrain._runtime.text import join_first
+from splitbrain._runtime.text import join_first, join_with_or
 from splitbrain.protocols.commit.transactions import Transact
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
 from splitbrain.scenarios.checks.service_limits import is_raft
 from splitbrain.scenarios.traffic.spec import Traffic
+from splitbrain.scenarios.traffic.workload import operations_of
 from splitbrain.sim.check.linearizable.activity import OBSERVED
 from splitbrain.sim.check.result import Result, Unknown
 from splitbrain.sim.node_lists import format_nodes
@@ -25,6 +26,19 @@ def with_activity_advice(run: RunResult, result: Result) -> Result:
         return result
     advice = _on_unread_keys(run) if result.obligation == OBSERVED else _on_pinned_clients(run)
     return replace(result, why=f"{result.why}; {advice}") if advice else result
+
+
+def describe_missing_activity(run: RunResult) -> str:
+    """Name the section to add if the scenario has nothing that could invoke an operation."""
+    scenario, kinds = run.scenario, run.scenario.kinds
+    if run.history or scenario.traffic is not None or scenario.workload or scenario.simpy:
+        return ""
+    if kinds.serving:
+        return "the scenario has no `traffic`; add `traffic: {clients: 3}`"
+    operations = [name for cls in kinds.classes for name in operations_of(cls)]
+    if not operations or kinds.has_programs:  # a program may record operations by itself
+        return ""
+    return f"the scenario has no `workload`; add one that invokes {join_with_or(operations[:3])}"
 
 
 def _on_pinned_clients(run: RunResult) -> str:

@@ -11,6 +11,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any, NamedTuple
 
+from splitbrain.scenarios.checks.activity_advice import describe_missing_activity
 from splitbrain.scenarios.checks.checker_inputs import down_times, stable_from
 from splitbrain.scenarios.checks.histories import operations_of
 from splitbrain.scenarios.checks.unanswered_calls import received_calls, usual_wait_us
@@ -90,6 +91,8 @@ def check_progress(run: RunResult, p: Mapping[str, Any]) -> Result:
     due_us = stable_us + p["bound_us"]
     traffic = run.scenario.traffic
     why = found.why
+    if missing := describe_missing_activity(run):
+        why = f"cannot check progress: {missing}"
     # If the traffic stops before the deadline, name the setting that would keep it going.
     if type(traffic) is Traffic and traffic.until_us and run.startup_us + traffic.until_us < due_us:
         why += f" (`traffic.until: {format_duration(due_us - run.startup_us)}`)"
