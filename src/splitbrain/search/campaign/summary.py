@@ -26,6 +26,10 @@ from splitbrain.scenarios.runs.fitting_record import fitting_notes
 from splitbrain.scenarios.runs.unchecked_logs import unchecked_log_notes
 from splitbrain.search.campaign.coverage import single_effects
 from splitbrain.search.campaign.drawn_operations import CONTROL_KEY, switch_off_notes
+from splitbrain.search.campaign.lasting_crashes import (
+    needs_lasting_crash,
+    undemanded_service_notes,
+)
 from splitbrain.search.campaign.scenario_edits import predicate_digests
 from splitbrain.search.campaign.tally import MAX_LISTED_SEEDS as MAX_LISTED_SEEDS
 from splitbrain.search.campaign.tally import Tally
@@ -51,15 +55,18 @@ def summarise(
     ``with_control`` allows runs of the bundled class, for operations that never succeeded.
     """
     totals, tally = _Totals(), Tally()
-    has_drawn_crash_stop = False
+    has_drawn_crash_stop = has_lasting_crash = False
     for row in rows:
         totals.add(row)
         tally.add(row)
         has_drawn_crash_stop |= _draws_crash_stop(row)
+        has_lasting_crash |= row.get("has_lasting_crash", False)
     control = tally.run_control(campaign.scenario) if with_control else {}
     auto = campaign.auto_nemesis  # it describes the scenario before a seed draws its settings
-    if auto and has_drawn_crash_stop:
+    if auto and (has_drawn_crash_stop or has_lasting_crash):
         auto.pop("no_permanent_crash", None)
+    elif auto and needs_lasting_crash(campaign.scenario):
+        auto["no_permanent_crash"] = True
     done, counts = totals.seeds, tally.verdicts
     bad = counts["violated"] + counts["error"]
     deferred = {"deferred": totals.deferred} if totals.deferred else {}
@@ -90,6 +97,8 @@ def summarise(
         if "rule" in one and not one.get("is_discarded")
     )
     notes += derived_bound_notes(campaign.scenario, violations)
+    if has_lasting_crash and summary["verdict"] == "ok":
+        notes += undemanded_service_notes(campaign.scenario)
     notes += fitting_notes(campaign.scenario)
     notes += switch_off_notes(campaign.scenario, control)
     if unvaried := unvaried_settings(campaign.scenario, summary):

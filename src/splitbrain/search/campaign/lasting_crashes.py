@@ -1,0 +1,66 @@
+"""Says what a campaign's pass under ``nemesis: auto`` shows about nodes that stay down.
+
+Suppose that only the source of a rumor ever repeats it. That protocol passes, because by default
+every crashed node restarts. So the report says that no node stayed down. If some did, but the
+checks demand only safety, a cluster that stops for ever passes too, and a note says that.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING
+
+from splitbrain.scenarios.auto.fault_model import fault_model
+from splitbrain.scenarios.auto.needs import Needs
+from splitbrain.scenarios.checks import recovers, tolerance
+from splitbrain.scenarios.checks.registry import CHECKS
+
+if TYPE_CHECKING:
+    from splitbrain.scenarios.model import Scenario
+
+
+def needs_lasting_crash(scenario: Scenario) -> bool:
+    """Return whether a bug might show only if a node stays down, which the nemesis never tries.
+
+    To a safety check, a crash that lasts is no different from a long one.
+    """
+    needs = Needs.of(scenario.checks)
+    if needs.permanent_crash or _has_tolerance(scenario):
+        return False
+    if not (scenario.traffic is not None or needs.own_liveness or _has_liveness_check(scenario)):
+        return False
+    model = fault_model(scenario)
+    return bool(model.nodes_that("recover")) and not model.nodes_that("stop")
+
+
+def undemanded_service_notes(scenario: Scenario) -> Iterator[str]:
+    """Yield a note, for a campaign in which nodes stayed down, if no check demands service."""
+    needs = Needs.of(scenario.checks)
+    if needs.late_operations or needs.own_liveness or _has_tolerance(scenario):
+        return
+    # The user's own check, and a workload of Maelstrom's, may demand service too.
+    if any(
+        spec.id == "maelstrom" or not CHECKS.find(spec.id).obligations for spec in scenario.checks
+    ):
+        return
+    if scenario.traffic is not None:  # an elected leader or an equal replica serves no client
+        remedy = "`recovers: {tolerates: minority}`"
+    elif scenario.workload and not _has_liveness_check(scenario):
+        remedy = "`progress: {bound: 3s}`, with your own bound,"
+    else:
+        return
+    yield (
+        "nodes stayed down in some runs, but no check demands service without them; add "
+        f"{remedy} to `checks`"
+    )
+
+
+def _has_tolerance(scenario: Scenario) -> bool:
+    """Return whether ``recovers`` knows which lasting faults the system must tolerate."""
+    has_claim = tolerance.demands_majority_service(scenario) or tolerance.demands_commits(scenario)
+    return has_claim and recovers.is_enabled(scenario)
+
+
+def _has_liveness_check(scenario: Scenario) -> bool:
+    checks = (CHECKS.find(spec.id) for spec in scenario.checks if spec.id != recovers.NAME)
+    return any(rule.liveness for check in checks for rule in check.obligations)

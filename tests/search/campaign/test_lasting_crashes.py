@@ -1,0 +1,82 @@
+"""A campaign's pass says if no node stayed down, or if nothing was demanded while one did."""
+
+import pytest
+
+import splitbrain as sb
+from splitbrain.report.campaign import not_tried_lines
+from splitbrain.scenarios.checks.own_liveness import NO_PERMANENT_CRASH
+
+pytestmark = pytest.mark.moderate
+
+GOSSIP = {
+    "protocol": "gossip",
+    "parameters": {"k": None, "period": "100ms"},
+    "nodes": 3,
+    "workload": [
+        {"at": "0s", "every": "100ms", "times": 5, "node": "n1", "invoke": "Publish"}
+        | {"with": {"rumor": "r{i}"}}
+    ],
+    "nemesis": "auto",
+    "time_scale": "100ms",
+    "checks": [{"delivered-to-all": {"bound": "2s"}}],
+    "duration": "2s",
+}
+STORE = {
+    "protocol": "raft",
+    "nodes": 3,
+    "traffic": {"clients": 1, "think": "100ms"},
+    "nemesis": "auto",
+    "time_scale": "100ms",
+    "checks": ["linearizable"],
+    "duration": "2s",
+}
+SAFETY = [{"always": {"that": f"{__name__}:has_nodes"}}]
+LASTING_CRASH = [{"at": "600ms", "crash": "n3"}]
+
+
+def has_nodes(state):
+    return all(process.me for process in state.processes)
+
+
+def summary_of(scenario):
+    summary = sb.campaign(scenario, seeds=[1], workers=1).summary
+    assert summary["verdict"] == "ok"
+    return summary
+
+
+@pytest.mark.parametrize(
+    ("scenario", "is_reported"),
+    [
+        pytest.param(GOSSIP, True, id="liveness check"),
+        pytest.param(STORE, True, id="clients"),
+        pytest.param(GOSSIP | {"checks": SAFETY}, False, id="only safety"),
+        pytest.param(GOSSIP | {"faults": LASTING_CRASH}, False, id="listed crash"),
+        pytest.param(GOSSIP | {"assumptions": {"crashes": "none"}}, False, id="no crashes"),
+    ],
+)
+def test_pass_says_that_no_node_stayed_down(scenario, is_reported):
+    lines = list(not_tried_lines(summary_of(scenario)))
+    assert (f"not tried: {NO_PERMANENT_CRASH}" in lines) == is_reported
+
+
+@pytest.mark.parametrize(
+    ("scenario", "remedy"),
+    [
+        pytest.param(STORE, "`recovers: {tolerates: minority}`", id="clients"),
+        pytest.param(GOSSIP | {"checks": SAFETY}, "`progress: {bound: 3s}`", id="workload"),
+    ],
+)
+def test_pass_says_that_no_service_was_demanded_under_a_lasting_crash(scenario, remedy):
+    notes = summary_of(scenario | {"faults": LASTING_CRASH})["notes"]
+    (note,) = (note for note in notes if "no check demands service" in note)
+    assert remedy in note
+
+
+@pytest.mark.parametrize(
+    "scenario",
+    [GOSSIP, STORE | {"checks": ["linearizable", {"recovers": {"tolerates": "minority"}}]}],
+    ids=["delivery", "tolerance"],
+)
+def test_demand_for_service_gets_no_such_note(scenario):
+    notes = summary_of(scenario | {"faults": LASTING_CRASH}).get("notes", ())
+    assert not any("no check demands service" in note for note in notes)
