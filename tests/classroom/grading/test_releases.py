@@ -17,8 +17,8 @@ from splitbrain.classroom.grading.assignment import (
 from splitbrain.cli import main
 from splitbrain.scenarios.auto.generator import auto_settings
 from splitbrain.scenarios.loader import read_raw
-from tests.scenarios.auto.test_pilot_recovery import Asker
-from tests.sim.faults.test_loopback import Greeter
+from tests.scenarios.auto.askers import Asker
+from tests.sim.faults.greeter import Greeter
 
 pytestmark = pytest.mark.moderate
 
