@@ -72,6 +72,23 @@ def test_a_kind_of_fault_that_took_effect_is_not_called_untried():
     assert "not tried: disk faults; add assumptions max_fsync (see docs/nemesis.md)" in full
 
 
+def test_a_pass_with_twins_says_that_no_message_was_forged():
+    scenario = {
+        "protocol": "pbft",
+        "nodes": 4,
+        "traffic": {"clients": 1, "think": "50ms"},
+        "checks": ["replicated-log"],
+        "duration": "300ms",
+    }
+    twin = {"at": "0s", "twin": "n4", "talks_to": ["n3"]}
+    with_twin = sb.campaign({**scenario, "faults": [twin]}, seeds=1).summary
+    without_twin = sb.campaign(scenario, seeds=1).summary
+    line = "not tried: forged or invalid messages"
+    assert line in text_of(with_twin)
+    assert line in "\n".join(report(with_twin, Path("out")))
+    assert line not in text_of(without_twin)
+
+
 def test_a_pass_begins_with_its_verdict_and_leaves_idle_rules_to_the_full_report():
     summary = sb.campaign("one-way-partition", seeds=1).summary
     summary = {**summary, "evaluated": {"mine": {"used": 5, "idle-rule": 0}, "unused": {"a": 0}}}

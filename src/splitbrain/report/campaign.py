@@ -81,7 +81,7 @@ def _failure_lines(failure: Mapping[str, Any], *, is_explained: bool) -> Iterato
 
 
 def not_tried_lines(summary: Mapping[str, Any], *, is_brief: bool = False) -> Iterator[str]:
-    """Say which faults ``nemesis: auto`` left out of a campaign without failures, if any."""
+    """Say which faults ``nemesis: auto`` or twins left out of a campaign without failures."""
     # A scenario can list or draw faults of a kind that its nemesis leaves out.
     counts = summary.get("coverage", {}).get("faults", {})
     effective = {kind for kind, count in counts.items() if count["bit"]}  # "bit": took effect
@@ -102,6 +102,9 @@ def not_tried_lines(summary: Mapping[str, Any], *, is_brief: bool = False) -> It
         yield f"not tried: {what} faults; {advice}"
     if summary.get("auto_nemesis", {}).get("no_permanent_crash") and not summary["failures"]:
         yield f"not tried: {NO_PERMANENT_CRASH}"
+    # A pass with twins reads like one against any Byzantine node, but no validation was needed.
+    if "twin" in counts and not summary["failures"]:
+        yield "not tried: forged or invalid messages; a twin equivocates, but follows the protocol"
 
 
 def describe_same_faults(summary: Mapping[str, Any]) -> str:
