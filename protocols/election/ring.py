@@ -114,3 +114,25 @@ def elects_once(state: Any) -> str | None:
         if one.term > 1 or (one.term and one.leader is None):
             return f"{node} takes part in a second election"
     return None
+
+
+def the_highest_number_wins(state: Any) -> str | None:
+    """No node follows any leader but the one with the highest id.
+
+    Use this predicate with the `always` check. It compares the configured ids, because `own_id` is
+    part of the code under test.
+    """
+    numbers = {
+        node: one.members.index(node) if one.number is None else one.number
+        for node, one in state.items()
+    }
+    if not numbers:
+        return None
+    highest = max(numbers, key=numbers.__getitem__)
+    for node, one in state.items():
+        if one.leader in numbers and one.leader != highest:
+            return (
+                f"{node} takes {one.leader} (id {numbers[one.leader]}) for the leader, "
+                f"although {highest} has id {numbers[highest]}"
+            )
+    return None

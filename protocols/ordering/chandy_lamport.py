@@ -27,7 +27,7 @@ How to run it
 
 from __future__ import annotations
 
-from typing import ClassVar
+from typing import Any, ClassVar, NamedTuple
 
 from splitbrain.protocols.api import (
     MS,
@@ -256,3 +256,60 @@ def check_parameters(process: Bank) -> None:
             f"max_amount {process.most} is invalid, expected: at least 0; this parameter is the "
             "largest amount of a random payment"
         )
+
+
+class _BalanceChange(NamedTuple):
+    before: int
+    after: int
+
+
+def answers_match_balances(state: Any) -> str | None:
+    """Each successful operation returns what the balances show.
+
+    `Snapshot` returns the money that the nodes started with. `Balance` returns a balance that its
+    node had during the call, and `Pay` what remained when the node debited the amount. Use this
+    predicate with the `always` check.
+    """
+    memory = state.memory
+    balances = {node: bank.balance for node, bank in state.items()}
+    total = memory.setdefault("total", sum(balances.values()))
+    previous = memory.get("balances", balances)
+    memory["balances"] = {**previous, **balances}
+
+    # The changes of its node's balance during each open call, by the call's index in the history.
+    open_calls: dict[int, list[_BalanceChange]] = memory.setdefault("open_calls", {})
+    operations = state.operations
+    for index in range(memory.get("calls_seen", 0), len(operations)):
+        open_calls[index] = []
+    memory["calls_seen"] = len(operations)
+
+    for index, changes in list(open_calls.items()):
+        record = operations[index]
+        if record.node in balances:
+            after = balances[record.node]
+            changes.append(_BalanceChange(previous.get(record.node, after), after))
+        if record.outcome is None:
+            continue
+        del open_calls[index]
+        if record.outcome.kind != "ok":
+            continue
+        answer = record.outcome.value
+        if problem := _describe_wrong_answer(record.call, answer, changes, total):
+            return f"{record.node} answered {record.call} with {answer!r}, but {problem}"
+    return None
+
+
+def _describe_wrong_answer(
+    call: object, answer: object, changes: list[_BalanceChange], total: int
+) -> str | None:
+    if isinstance(call, Snapshot) and answer != total:
+        return f"the bank has {total}"
+    if isinstance(call, Balance) and changes and all(answer not in one for one in changes):
+        return f"its balance is {changes[-1].after}"
+    if isinstance(call, Pay) and changes:
+        remainders = [one.after for one in changes if one.before - one.after == call.amount]
+        if not remainders:
+            return f"it has not debited {call.amount}"
+        if answer not in remainders:
+            return f"{remainders[-1]} remained"
+    return None

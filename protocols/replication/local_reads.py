@@ -42,6 +42,7 @@ from splitbrain.protocols.api import (
 from splitbrain.protocols.assumptions import assumes
 from splitbrain.protocols.client import ok
 from splitbrain.protocols.machines import kv
+from splitbrain.protocols.replication.acknowledged import ClientCall, select_non_failed_calls
 from splitbrain.protocols.replication.register import Asker, RegisterServer, reply_to_client
 
 __all__ = ["LocalReads", "Ordered", "Update"]
@@ -154,3 +155,32 @@ class LocalReads(RegisterServer):
 def shared_parameters() -> tuple[str, ...]:
     """Return the parameters that must be equal on all nodes."""
     return ("order",)
+
+
+def all_have_the_writes(state: Any) -> str | None:
+    """For each key that was written, every replica holds the last write of one of its writers.
+
+    Use this predicate with the `finally` check. The consistency models are safety properties, which
+    a store meets even if it never replicates. Replicas may differ, because only the total order
+    makes them apply concurrent writes alike.
+    """
+    writes_by_key: dict[str, list[ClientCall]] = {}
+    for write in select_non_failed_calls(state.operations, (), kv.Put):
+        writes_by_key.setdefault(write.operation.key, []).append(write)
+    for key, writes in writes_by_key.items():
+        acknowledged = [write for write in writes if write.acknowledged_us is not None]
+        if not acknowledged:
+            continue
+        last_by_writer = {write.node: write for write in acknowledged}
+        # A write without an answer may take effect at any time.
+        last = [*last_by_writer.values(), *(one for one in writes if one.acknowledged_us is None)]
+        for node, replica in state.items():
+            possible = writes if replica.order == "none" else last
+            value = replica.values.get(key)
+            if all(write.operation.value != value for write in possible):
+                missed = acknowledged[-1]
+                return (
+                    f"{node} ends with {key} = {value!r}, although {missed.node} "
+                    f"has written {missed.operation.value!r}"
+                )
+    return None

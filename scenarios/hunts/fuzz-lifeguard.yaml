@@ -4,7 +4,8 @@ text: |
   After `nemesis: auto` has healed the cluster, n3 crashes, and must be detected within two rounds of
   probes and a suspicion timeout. In other runs, members join and leave during the faults. In others,
   one link is cut, which indirect probes must mask, and a member rejoins without full-state
-  exchanges. In the rest, one member is slow, and no healthy member may be declared failed.
+  exchanges. In a few, the news of a crash must reach all of 64 members by gossip. In the rest, one
+  member is slow, and no healthy member may be declared failed.
 protocol: lifeguard
 parameters: {exchange: 2s}
 nodes: 5
@@ -103,6 +104,14 @@ draw:
           - {at: 25s, for: 8s, hold: {from: all, to: {random: 1}}, both: false}
         checks.0: {always: {that: "splitbrain.protocols.membership.lifeguard:only_the_unwell_fail"}}
         duration: 55s
+  # In a large group, a member's own probes take minutes to find a crash, so the news must spread.
+  bundled_aimed_cases:
+    one_of: [
+      {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {},
+      {needs: {nodes: 64, nemesis: null, workload: [], faults: [{at: 2s, crash: n3}], duration: 28s,
+               parameters.retransmit_multiplier: 4},  # with less, gossip may miss a member
+       parameters.exchange: null, parameters.suspicion: 4, parameters.outside: [],
+       checks.0: {eventually-perfect: {bound: 25s}}}]
   bundled_dealing: {except: []}  # consecutive seeds try every value of each entry
 checks:
   - eventually-perfect: {bound: 38s}

@@ -4,7 +4,7 @@ text: |
   After `nemesis: auto` has healed the cluster, n3 crashes, and must be detected within two rounds of
   probes and a suspicion timeout. In other runs, members join and leave during the faults. In others,
   one link is cut, which indirect probes must mask, and a member rejoins without full-state
-  exchanges.
+  exchanges. In a few, the news of a crash must reach all of 64 members by gossip.
 protocol: swim
 parameters: {exchange: 2s}
 nodes: 5
@@ -76,6 +76,14 @@ draw:
           - {at: 30s, for: 16s, crash: n3}
         checks.0: {strong-accuracy: {bound: 16s}}
         duration: 67s
+  # In a large group, a member's own probes take minutes to find a crash, so the news must spread.
+  bundled_aimed_cases:
+    one_of: [
+      {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {},
+      {needs: {nodes: 64, nemesis: null, workload: [], faults: [{at: 2s, crash: n3}], duration: 28s,
+               parameters.retransmit_multiplier: 4},  # with less, gossip may miss a member
+       parameters.exchange: null, parameters.suspicion: 4, parameters.outside: [],
+       checks.0: {eventually-perfect: {bound: 25s}}}]
   bundled_dealing: {except: []}  # consecutive seeds try every value of each entry
 checks:
   - eventually-perfect: {bound: 14s}

@@ -211,7 +211,7 @@ _CAUGHT_BY: Mapping[tuple[str, str], Mapping[str, tuple[str, ...] | str]] = {
         "AcceptsWithoutPromising": ("hunt-missed-prepare", "fuzz-multi-paxos"),
     },
     ("pbft", "pbft"): {
-        "ForgetsPrepared": ("hunt-pbft",),
+        "ForgetsPrepared": ("hunt-pbft", "fuzz-pbft"),
         "SkipsCommits": ("hunt-pbft",),
         "IgnoresLaterViews": ("hunt-pbft",),
         "BelievesOneReply": ("pbft-lying-replica",),
@@ -230,11 +230,11 @@ _CAUGHT_BY: Mapping[tuple[str, str], Mapping[str, tuple[str, ...] | str]] = {
         "PromisesNotForced": ("hunt-paxos-commit",),
     },
     ("bully", "election"): {
-        "LeadsOn": ("bully-leader-returns", "hunt-victors"),
+        "LeadsOn": ("bully-leader-returns", "hunt-victors", "fuzz-bully"),
         "BelievesAnswers": ("bully-victor-crashes",),
     },
     ("chang-roberts", "election"): {
-        "StopsNothing": ("chang-roberts", "hunt-ring"),
+        "StopsNothing": ("chang-roberts", "hunt-ring", "fuzz-chang-roberts"),
         "SleepersStopNumbers": ("chang-roberts", "hunt-ring"),
     },
     ("omega", "election"): {
@@ -298,7 +298,7 @@ _CAUGHT_BY: Mapping[tuple[str, str], Mapping[str, tuple[str, ...] | str]] = {
         "BelievesAnyReply": ("hunt-critical-sections",),
     },
     ("chandy-lamport", "ordering"): {
-        "PollsBalances": ("hunt-bank-snapshots",),
+        "PollsBalances": ("hunt-bank-snapshots", "fuzz-chandy-lamport"),
         "IgnoresWhatIsOnItsWay": ("hunt-bank-snapshots",),
         "MarksLater": ("hunt-bank-snapshots",),
     },
@@ -329,7 +329,7 @@ _CAUGHT_BY: Mapping[tuple[str, str], Mapping[str, tuple[str, ...] | str]] = {
         "AppliesTwice": ("hunt-local-reads",),
         "AppliesOnArrival": ("hunt-local-reads",),
         "DoesNotAskForOrder": ("hunt-local-reads",),
-        "KnowsItsOwnWritesOnly": ("hunt-causal-reads",),
+        "KnowsItsOwnWritesOnly": ("hunt-causal-reads", "fuzz-local-reads"),
     },
     ("paxos", "paxos"): {
         "PrefersItsOwn": ("paxos-crashes", "paxos-storm", "hunt-ballots"),

@@ -36,9 +36,9 @@ SEARCHES: Mapping[str, Search] = {
     "multi-paxos": Search("fuzz-multi-paxos"),
     "ben-or": Search("hunt-coins"),
     # Byzantine faults and elections
-    "pbft": Search("hunt-pbft"),
-    "bully": Search("hunt-victors"),
-    "chang-roberts": Search("hunt-ring"),
+    "pbft": Search("fuzz-pbft"),
+    "bully": Search("fuzz-bully"),
+    "chang-roberts": Search("fuzz-chang-roberts"),
     "omega": Search("hunt-omega"),
     # Broadcast and ordering
     "flooding": Search("hunt-flooding"),
@@ -47,9 +47,9 @@ SEARCHES: Mapping[str, Search] = {
     "total-order-broadcast": Search("hunt-total-order-broadcast"),
     "clocks": Search("hunt-clocks"),
     "ricart-agrawala": Search("hunt-late-replies"),
-    "chandy-lamport": Search("hunt-bank-snapshots"),
+    "chandy-lamport": Search("fuzz-chandy-lamport"),
     # Replication
-    "local-reads": Search("hunt-local-reads"),
+    "local-reads": Search("fuzz-local-reads"),
     "crdt": Search("hunt-set-news"),
     "crdt-operations": Search("fuzz-crdt-operations"),
     "abd": Search("hunt-abd"),

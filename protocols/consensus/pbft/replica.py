@@ -32,9 +32,12 @@ How to run it
 
 from __future__ import annotations
 
-from splitbrain.protocols.api import Context, process
+from typing import Any
+
+from splitbrain.protocols.api import Context, NodeId, process
 from splitbrain.protocols.consensus.pbft.checkpoints import Checkpoints
 from splitbrain.protocols.consensus.pbft.client import PbftClient
+from splitbrain.protocols.consensus.pbft.messages import Proposal
 from splitbrain.protocols.consensus.pbft.normal_case import NormalCase
 from splitbrain.protocols.consensus.pbft.pending_requests import PendingRequests
 from splitbrain.protocols.consensus.pbft.retransmission import Retransmission
@@ -70,3 +73,23 @@ def check_parameters(process: Pbft) -> None:
     if process.quorum is not None and not 0 < process.quorum <= size:
         raise ValueError(f"quorum {process.quorum} is invalid, expected: from 1 to {size} replicas")
     check_parameter_minimums(process, checkpoint_every=1, view_timeout_us=1, status_us=1)
+
+
+def one_request_prepares(state: Any) -> str | None:
+    """Correct replicas never prepare different requests for one view and sequence number.
+
+    This is the invariant of §4.2. Use it with the `always` check. An equivocating primary breaks it
+    in a faulty protocol long before two replicas execute different requests, which also takes a
+    view change at the right moment.
+    """
+    first: dict[tuple[int, int], tuple[NodeId, Proposal]] = {}
+    for node, replica in state.items():
+        for sequence, certificate in replica.prepared.items():
+            order = certificate[0].value
+            other, proposal = first.setdefault((order.view, sequence), (node, order.proposal))
+            if proposal is not order.proposal and proposal != order.proposal:
+                return (
+                    f"{other} and {node} have prepared different requests "
+                    f"for sequence number {sequence} in view {order.view}"
+                )
+    return None
