@@ -1,12 +1,12 @@
 """Finds the scenario that a class stands for.
 
 Suppose that ``changes.py`` defines ``Announces``, a subclass of the bundled Raft server. Then
-``splitbrain fuzz changes:Announces`` means the fuzzing scenario of that core protocol:
+``splitbrain fuzz changes:Announces`` means the search of that protocol:
 
     splitbrain fuzz fuzz-raft --set protocol=changes:Announces
 
-No other class stands for a scenario. Its error shows a command that does test it, which depends on
-what it is: an estimator, a state machine, a subclass of another bundled protocol, and so on.
+A process class written from scratch stands for the search of its family, such as ``fuzz-store``.
+For anything else, such as an estimator or a state machine, the error shows a command that tests it.
 """
 
 from __future__ import annotations
@@ -28,10 +28,10 @@ from splitbrain.scenarios.reading.overrides import format_assignment
 from splitbrain.scenarios.reading.yaml import MAX_BYTES, read_yaml
 from splitbrain.scenarios.reading.yaml_events import UnreadableError
 from splitbrain.scenarios.searches.class_fitting import protocols_by_path
-from splitbrain.scenarios.searches.table import SEARCHES
+from splitbrain.scenarios.searches.table import FAMILY_SEARCHES, SEARCHES
 from splitbrain.sim.validation import FieldError
 
-EXPECTED = "a scenario, or a subclass of a bundled protocol"
+EXPECTED = "a scenario, or a process class"
 # A demo's own fault must have an effect, which a generated one can prevent.
 _GENERATED_FAULTS = {"faults": None, "nemesis": "auto"}
 _CLASS_IN_FILE = re.compile(r"(?P<module>\w+(?:[/\\]\w+)*)\.py::?(?P<name>\w+)")
@@ -75,21 +75,45 @@ def fuzzing_scenario_of(cls: object) -> tuple[str, str] | None:
     return (f"fuzz-{family}", SEARCHES[family].protocol_path) if family in SEARCHES else None
 
 
-def scenario_of_class(name: str) -> tuple[str, str]:
-    """Import the class ``name``, and return its `fuzzing_scenario_of`.
+def scenario_of_class(name: str, changes: Mapping[str, Any] = {}) -> tuple[str, str]:
+    """Import the class ``name``, and return its search and the path of the class in that.
+
+    A class written from scratch is first run with the overrides ``changes``, to infer its family.
 
     Raises:
-        ScenarioError: If the import fails, or the class has none.
+        ScenarioError: If the import fails, or the class has no search.
     """
     try:
         _refuse_file_name(name)
-        if scenario := fuzzing_scenario_of(_import(name)):
+        target = _import(name)
+        if search := fuzzing_scenario_of(target):
             resolve(name)  # its errors would otherwise point into the bundled file
-            return scenario
+            return search
+        if is_from_scratch(target):
+            return _search_of_family(name, changes), "protocol"
         instead = alternative_for(name)
         raise FieldError(name, EXPECTED, hint=f"{instead.reason}:\n  {instead.command}")
     except FieldError as error:
-        raise ScenarioError([Problem.of(error, name)]) from None
+        raise ScenarioError(Problem.of(one, name) for one in error.errors) from None
+
+
+def is_from_scratch(target: object) -> bool:
+    """Return whether an object is a process class that inherits no search."""
+    is_process = isinstance(target, type) and hasattr(target, "__splitbrain__")
+    return is_process and fuzzing_scenario_of(target) is None
+
+
+def _search_of_family(name: str, changes: Mapping[str, Any]) -> str:
+    from splitbrain.scenarios.searches.family_choice import NoFamilyError, choose_family
+
+    try:
+        return FAMILY_SEARCHES[choose_family({**changes, "protocol": name})].scenario
+    except NoFamilyError as error:
+        instead = alternative_for(name)
+        hint = (
+            f"{error.hint}.\n{instead.reason[0].upper()}{instead.reason[1:]}:\n  {instead.command}"
+        )
+        raise FieldError(name, error.allowed, hint=hint) from None
 
 
 def _refuse_file_name(name: str) -> None:
@@ -113,7 +137,7 @@ def _import(name: str) -> object:
 
 
 def alternative_for(name: str) -> Alternative:
-    """Say how to test the object ``name``, which is no subclass of a core protocol.
+    """Say how to test the object ``name``, which stands for no scenario.
 
     Raises:
         FieldError: If it cannot be imported, or is an invalid estimator or state machine.
@@ -135,7 +159,7 @@ def alternative_for(name: str) -> Alternative:
     except FieldError as error:
         return _for_non_protocol(name, error.hint)
     return Alternative(
-        f"a protocol of your own needs a scenario file with `protocol: {name}`, its workload and "
+        f"any other protocol needs a scenario file with `protocol: {name}`, its workload and "
         "its checks; for a file to adapt, generate an example"
     )
 

@@ -53,9 +53,13 @@ from splitbrain.scenarios.reading.yaml import (
 )
 from splitbrain.scenarios.reading.yaml_events import UnreadableError
 from splitbrain.scenarios.releases import KEY, release_in
-from splitbrain.scenarios.searches.class_fitting import fitted_data, foreign_data
-from splitbrain.scenarios.searches.files import file_in_release
-from splitbrain.scenarios.searches.table import SEARCHES
+from splitbrain.scenarios.searches.class_fitting import (
+    fitted_data,
+    is_auto_from_scratch,
+    portable_file_for,
+)
+from splitbrain.scenarios.searches.files import PORTABLE, file_in_release
+from splitbrain.scenarios.searches.table import CORE_PORTABLE_FILES, SEARCHES, STORE_SEARCH
 from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.programs.command.keys import remembering_trust
 from splitbrain.sim.validation import FieldError, FieldErrors, did_you_mean
@@ -124,6 +128,8 @@ def find(name_or_path: str | Path) -> Path:
     fuzzed = registered_name(text.removeprefix("fuzz-")) if text.startswith("fuzz-") else ""
     if search := SEARCHES.get(fuzzed):
         return FOLDERS["hunts"] / f"{search.scenario}.yaml"
+    if text == STORE_SEARCH:
+        return PORTABLE / "store.yaml"
     raise _not_found_error(text, bundled=known)
 
 
@@ -135,22 +141,25 @@ def expand_class(name: str, changes: Sequence[str] = ()) -> tuple[str, tuple[str
     Raises:
         ScenarioError: If the class cannot be imported, or stands for no scenario.
     """
+    if not is_class_name(name):
+        return name, tuple(changes)
+    scenario, path = scenario_of_class(name, dict(map(parse_assignment, changes)))
+    return scenario, (format_assignment(path, name), *changes)
+
+
+def is_class_name(name: str) -> bool:
+    """Return whether a name means a class, because no file or bundled scenario has it."""
     try:
         find(name)
     except ScenarioError:
-        is_class = names_class(name)
-    else:
-        is_class = False
-    if not is_class:
-        return name, tuple(changes)
-    scenario, path = scenario_of_class(name)
-    return scenario, (format_assignment(path, name), *changes)
+        return names_class(name)
+    return False
 
 
 def is_search(name_or_path: str | Path) -> bool:
     """Return whether a name or path means a bundled ``fuzz-*``, which follows class and release."""
     path = find(name_or_path)
-    is_bundled = path.resolve().parent == FOLDERS["hunts"].resolve()
+    is_bundled = path.parent == PORTABLE or path.resolve().parent == FOLDERS["hunts"].resolve()
     return is_bundled and Path(name_or_path).name.startswith("fuzz-")
 
 
@@ -188,6 +197,8 @@ def load(name_or_path: str | Path) -> Scenario:
         ScenarioError: If the scenario is missing or invalid. It lists every validation error.
     """
     path = find(name_or_path)
+    if path.parent == PORTABLE:
+        return _load_search(name_or_path, {}, prefers_portable=True)
     scenario = _warn_of_likely_mistakes(from_bytes(_content(path), path))
     return _with_origin(scenario, name_or_path, {}) if is_search(name_or_path) else scenario
 
@@ -266,13 +277,38 @@ def scenario_of(
 def _load_search(name: str | Path, changes: Mapping[str, Any], prefers_portable: bool) -> Scenario:
     """Build a search for the class, the release and the other settings in ``changes``."""
     path = find(name)
+    if path.parent == PORTABLE:
+        return _with_origin(_load_portable(name, path.stem, changes), name, changes)
     raw = read_raw(file_in_release(path, release_in(changes)))
-    try:
-        data = foreign_data(raw, changes) if prefers_portable else None
-    except FieldError as error:
-        raise ScenarioError(_problems(error.errors, _IN_MEMORY, None)) from None
-    scenario = from_value(fitted_data(raw, changes), path) if data is None else from_value(data)
+    portable_file = portable_file_for(raw, changes)
+    is_preferred = prefers_portable and raw["name"] in CORE_PORTABLE_FILES
+    # A copy of the bundled source, for example, extends nothing but takes the same parameters.
+    if portable_file and (is_preferred or not _accepts(raw, path, changes)):
+        scenario = _load_portable(name, portable_file, changes)
+    else:
+        scenario = from_value(fitted_data(raw, changes), path)
     return _with_origin(scenario, name, changes)
+
+
+def _accepts(raw: dict[str, Any], path: Path, changes: Mapping[str, Any]) -> bool:
+    """Return whether a bundled file can run another protocol, with or without the overrides."""
+    for overrides in (changes, {"protocol": changes["protocol"]}):
+        with suppress(FieldError, ScenarioError):
+            _read(with_overrides(raw, overrides), path)
+            return True
+    return False
+
+
+def _load_portable(name: str | Path, file: str, changes: Mapping[str, Any]) -> Scenario:
+    from splitbrain.scenarios.searches.portable_search import portable_data  # it simulates
+
+    try:
+        if "protocol" not in changes:
+            hint = "add --set protocol=MODULE:CLASS, or give the class in place of this name"
+            raise FieldError(None, "a class of your own", path=("protocol",), hint=hint)
+        return from_value(portable_data(file, changes))
+    except FieldError as error:
+        raise ScenarioError(_problems(error.errors, str(name), None)) from None
 
 
 def _with_origin(scenario: Scenario, name: str | Path, changes: Mapping[str, Any]) -> Scenario:
@@ -363,6 +399,10 @@ def _read(written: dict[str, Any], source: Path | None) -> Scenario:
     data = inline_data_files(written, source)
     if not is_short(data):
         return read_with_draw(data, source)
+    if is_auto_from_scratch(data):
+        from splitbrain.scenarios.searches.auto_files import read_auto  # it simulates
+
+        return read_auto(data, source)
     from splitbrain.scenarios.completion.short_scenarios import read_short
 
     return read_short(data, source)

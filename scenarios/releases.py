@@ -355,6 +355,11 @@ class Release(NamedTuple):
         """
         return self >= (1, 2)
 
+    @property
+    def adapts_portable_files(self) -> bool:
+        """Whether the search of a class written from scratch follows what a pilot shows of it."""
+        return self >= (1, 2)
+
 
 def _release_of(version: object) -> Release | None:
     found = _VERSION.fullmatch(str(version))

@@ -48,7 +48,7 @@ from splitbrain.scenarios.checks.maelstrom_isolation import parse_consistency_mo
 from splitbrain.scenarios.checks.ordering import check_snapshots
 from splitbrain.scenarios.checks.own_liveness import check_eventually_always, check_finally
 from splitbrain.scenarios.checks.progress import check_progress
-from splitbrain.scenarios.checks.rumors import check_delivery
+from splitbrain.scenarios.checks.rumors import check_delivery, parse_may_lose
 from splitbrain.scenarios.checks.tolerance import parse_tolerance
 from splitbrain.scenarios.checks.watched_logs import check_watched_logs
 from splitbrain.scenarios.process.class_loading import invariant_of
@@ -208,10 +208,11 @@ BUNDLED_CHECKS: dict[str, Check] = {
         Check(
             "delivered-to-all",
             "every live node has received every rumor within the time bound after the last fault",
-            {"bound_us": None},
+            {"bound_us": None, "may_lose": "never"},
             check_delivery,
             obligations=gossip.OBLIGATIONS,
             contract=contracts.GOSSIP,
+            parsers={"may_lose": parse_may_lose},
         ),
         Check(
             "reliable-broadcast",
@@ -303,9 +304,11 @@ BUNDLED_CHECKS: dict[str, Check] = {
             "progress",
             "every operation invoked after the last fault (or a given time) succeeds within the "
             "time bound",
-            {"bound_us": None, "from_us": ""},  # unset; 0 would be the start of the run
+            # `from` is unset, since 0 would be the start of the run.
+            {"bound_us": None, "from_us": "", "may_fail": False},
             check_progress,
             obligations=(PROGRESS,),
+            parsers={"may_fail": parse_flag},
         ),
         Check(
             recovers.NAME,

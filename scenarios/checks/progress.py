@@ -85,6 +85,7 @@ def check_progress(run: RunResult, p: Mapping[str, Any]) -> Result:
         end_us=run.end_us,
         earlier=earlier,
         retry_us=_retry_intervals(run),
+        may_fail=p.get("may_fail", False),
     )
     if not isinstance(found, Unknown):
         return found

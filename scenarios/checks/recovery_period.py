@@ -27,6 +27,7 @@ from splitbrain.scenarios.checks.tolerance import Core, default_bound_us
 from splitbrain.scenarios.process.client_settings import ClientSettings
 from splitbrain.scenarios.runs.failed_admin_operations import is_administrative
 from splitbrain.scenarios.runs.fault_entries import name_fault
+from splitbrain.scenarios.runs.fitting_record import FITTED
 from splitbrain.scenarios.runs.result import SERVICE_RESUMES
 from splitbrain.scenarios.runs.supposed_faults import supposing_clause
 from splitbrain.scenarios.traffic.schedule import ClientLoops
@@ -363,9 +364,10 @@ class Recovery:
         evidence = f"{control[0].upper()}{control[1:]}, such operations succeed."
         advice = f"{evidence} {more_time}"
         if self.core is not None and tolerance.has_lasting_faults(run):
-            return (
-                f"{advice}. If the system need not serve under these faults, pass {TOLERATE_NONE}"
-            )
+            less = f"If the system need not serve under these faults, pass {TOLERATE_NONE}"
+            # A search leaves the default bound, which is generous for any class.
+            is_search = FITTED in run.scenario.raw and not self.is_listed
+            return f"{evidence} {less}" if is_search else f"{advice}. {less}"
         return f"{advice}. If the refusal is correct, reply with `ok`, or pass {SWITCH_OFF}"
 
     def _silence(self, run: RunResult, unanswered: Sequence[type]) -> Result:

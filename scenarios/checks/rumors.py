@@ -10,6 +10,7 @@ from splitbrain.protocols.contract import field_of, kind_of
 from splitbrain.scenarios.checks.checker_inputs import (
     correct_nodes,
     down_times,
+    is_bundled,
     rumor_arrivals,
     stable_from,
 )
@@ -20,10 +21,21 @@ from splitbrain.sim.check.evidence import Evidence, to_trace_form
 from splitbrain.sim.check.result import Discarded, Result, Violated
 from splitbrain.sim.check.suspicion_timeline import Span
 from splitbrain.sim.units import format_duration
+from splitbrain.sim.validation import unknown_name_error
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
     from splitbrain.sim.cluster import OperationRecord
+
+
+SOURCE_DOWN = "source-down"
+
+
+def parse_may_lose(value: object) -> str:
+    """Parse the condition under which a rumor need not reach all nodes, or raise FieldError."""
+    if value not in (known := ("never", SOURCE_DOWN)):
+        raise unknown_name_error(value, known, "the conditions under which a rumor may be lost")
+    return str(value)
 
 
 def check_delivery(run: RunResult, p: Parameters) -> Result | dict[str, Result]:
@@ -35,7 +47,11 @@ def check_delivery(run: RunResult, p: Parameters) -> Result | dict[str, Result]:
     for rumor, informed in arrivals.items():
         if _died_with_its_holders(run, informed, p["bound_us"], downs, stable_us):
             continue
-        published_us = min(at_us for at_us, _ in informed)
+        published_us, source = min(informed, key=lambda arrival: arrival[0])
+        # Until the faults are over, a source that is down may still return.
+        is_orphan = not run.cluster.nodes[source].up and stable_us < run.end_us
+        if is_orphan and p.get("may_lose") == SOURCE_DOWN:
+            continue
         result = gossip.check_eventual_delivery(
             informed,
             correct_nodes(run),
@@ -46,6 +62,10 @@ def check_delivery(run: RunResult, p: Parameters) -> Result | dict[str, Result]:
         )
         if isinstance(result, Violated):
             result = _with_publication(result, run, rumor)
+            if is_orphan and not is_bundled(run.scenario):
+                advice = _orphan_advice(source)
+                detail = result.detail and f"{result.detail}. {advice}"
+                result = replace(result, why=f"{result.why}. {advice}", detail=detail)
         results[rumor] = result
     unlearned = unlearned_publications(run, arrivals)
     for publication in unlearned:
@@ -66,6 +86,13 @@ def check_delivery(run: RunResult, p: Parameters) -> Result | dict[str, Result]:
         return results
     (only_result,) = results.values()
     return only_result
+
+
+def _orphan_advice(source: str) -> str:
+    return (
+        f"Its source {source} stays down. If delivery depends on the source by design, pass "
+        f"`--set checks.delivered-to-all.may_lose={SOURCE_DOWN}`"
+    )
 
 
 def _died_with_its_holders(

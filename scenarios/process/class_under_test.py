@@ -52,9 +52,13 @@ class ClassUnderTest:
         return class_defaults(self.cls, self.base)
 
 
-@cache
 def under_test(cls: type) -> ClassUnderTest:
-    """Return the record of a class."""
+    """Return the record of a class, which is built only once."""
+    return _record_of(cls)
+
+
+@cache
+def _record_of(cls: type) -> ClassUnderTest:
     base = bundled_base(cls)
     family = "" if base is None else BUNDLED_NAMES.get(_path_of(base), "")
     own_classes = tuple(one for one in cls.__mro__[:-1] if not is_bundled_protocol(one))

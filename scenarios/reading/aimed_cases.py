@@ -19,6 +19,7 @@ add a fault that the assumptions rule out.
 
 Beside ``one_of``, the key ``every_case`` may hold the settings and needs that the cases share.
 In a case, ``lengthen: {PATH: 1s}`` adds to a duration, whichever value the seed drew for it.
+``checks-: [ID]`` leaves a check out.
 """
 
 from __future__ import annotations
@@ -29,8 +30,14 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from splitbrain.protocols.assumptions import common_assumptions
-from splitbrain.scenarios.model import AUTO, Scenario
-from splitbrain.scenarios.reading.draw_syntax import APPENDS, LENGTHEN, NEEDS, Settings
+from splitbrain.scenarios.model import AUTO, Scenario, split_entry
+from splitbrain.scenarios.reading.draw_syntax import (
+    APPENDS,
+    DROPPED_CHECKS,
+    LENGTHEN,
+    NEEDS,
+    Settings,
+)
 from splitbrain.scenarios.reading.setting_paths import (
     Raw,
     overlap,
@@ -51,12 +58,14 @@ class AimedCase:
         preferences: Its other settings.
         appended: The items to append, by the key of their list, such as ``faults``.
         lengthened: What to add to durations, by path. Like a preference, each yields by itself.
+        dropped_checks: The ids of the checks to leave out, unless the user replaces the list.
     """
 
     needs: Settings
     preferences: Settings
     appended: Mapping[str, Sequence[Any]]
     lengthened: Settings
+    dropped_checks: Sequence[str] = ()
 
     @classmethod
     def parse(cls, alternative: Settings) -> AimedCase:
@@ -65,14 +74,16 @@ class AimedCase:
         needs = preferences.pop(NEEDS, {})
         appended = {APPENDS[key]: preferences.pop(key) for key in APPENDS if key in preferences}
         lengthened = preferences.pop(LENGTHEN, {})
-        return cls(needs, preferences, appended, lengthened)
+        dropped_checks = tuple(preferences.pop(DROPPED_CHECKS, ()))
+        return cls(needs, preferences, appended, lengthened, dropped_checks)
 
     def to_value(self) -> Raw:
         """Serialize to an alternative, the inverse of `parse`."""
         appends = {key: self.appended[to] for key, to in APPENDS.items() if to in self.appended}
         needs = {NEEDS: dict(self.needs)} if self.needs else {}
         lengthened = {LENGTHEN: dict(self.lengthened)} if self.lengthened else {}
-        return {**appends, **needs, **lengthened, **self.preferences}
+        dropped = {DROPPED_CHECKS: list(self.dropped_checks)} if self.dropped_checks else {}
+        return {**appends, **needs, **lengthened, **dropped, **self.preferences}
 
     def apply(self, raw: Raw) -> tuple[Raw, list[str]]:
         """Return a scenario's data with this case, and the paths that it set or appended.
@@ -87,6 +98,9 @@ class AimedCase:
         settings = {**longer, **self.preferences, **self.needs}
         changed = with_values(raw, settings)
         paths = list(settings)
+        if self.dropped_checks:
+            checks = changed.get("checks") or []
+            changed["checks"] = [c for c in checks if split_entry(c)[0] not in self.dropped_checks]
         for key, items in self.appended.items():
             listed = changed.get(key) or []
             if not isinstance(listed, list):
@@ -159,6 +173,7 @@ class AimedCase:
             apart_from(raw, self.preferences, target),
             appended,
             apart_from(raw, self.lengthened, target),
+            () if target == ("checks",) else self.dropped_checks,
         )
 
 

@@ -23,9 +23,10 @@ Settings = Mapping[str, Any]
 
 # The bundled ``fuzz-*`` scenarios use these names. They are not offered to users.
 SUBCLASS_SLACK = "bundled_subclass_slack"
+LASTING_FAULTS = "bundled_lasting_faults"
 AIMED_ENTRIES = (
     "bundled_membership_cases",
-    "bundled_lasting_faults",
+    LASTING_FAULTS,
     "bundled_aimed_cases",
     SUBCLASS_SLACK,
 )
@@ -34,6 +35,8 @@ NEEDS = "needs"
 LENGTHEN = "lengthen"
 APPENDS = {"faults+": "faults", "workload+": "workload", "checks+": "checks"}
 """The keys by which an aimed case appends to a list, and the keys of those lists."""
+DROPPED_CHECKS = "checks-"
+"""The key under which an aimed case lists the ids of checks that do not apply to it."""
 DEALING = "bundled_dealing"
 """``{except: [NAME, ...]}``: all other entries are `dealt`."""
 WHEN_OFF = "bundled_off"
@@ -171,7 +174,7 @@ def _with_shared_settings(entry: object) -> object:
 def _has_aimed_cases(dimension: Dimension) -> bool:
     if not (isinstance(dimension, Choices) and dimension.grouped):
         return False
-    types = {NEEDS: Mapping, LENGTHEN: Mapping, **dict.fromkeys(APPENDS, list)}
+    types = {NEEDS: Mapping, LENGTHEN: Mapping, **dict.fromkeys((*APPENDS, DROPPED_CHECKS), list)}
     return all(
         isinstance(value, types.get(key, object))
         for alternative in dimension.alternatives

@@ -1,17 +1,24 @@
-"""The scenario key ``fitted``, which records how a ``fuzz-*`` was fitted to a user's subclass.
+"""The scenario key ``fitted``, which records how a search was fitted to a user's class.
 
-:mod:`splitbrain.scenarios.fitting` writes it. It travels with the scenario to a campaign's workers
-and into stored runs, so that each of them gives the same verdict and the same note.
+It travels with the scenario to a campaign's workers and into stored runs, so that each of them
+gives the same verdict and the same notes.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
 from splitbrain._runtime.text import join_with_and
 from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.process.class_under_test import under_test
+from splitbrain.scenarios.runs.family_notes import (
+    Family,
+    family_note,
+    relaxing_notes,
+    unserved_note,
+)
 from splitbrain.sim.check.result import Obligation
 from splitbrain.sim.validation import FieldError
 
@@ -22,20 +29,29 @@ FAIR_BOUND = Obligation("fair-bound", "time bounds")
 
 @dataclass(frozen=True, slots=True)
 class Fitting:
-    """The changes that were made to a scenario for a subclass.
+    """The changes that were made to a scenario for a subclass, or for a class written from scratch.
 
     Attributes:
         defaults: The parameters that keep the subclass's own default.
         time_factor: The factor by which the bounds and the duration were multiplied.
         own_checks: The ids of the checks that the user has changed, whose bounds are not ours.
+        family: The family of a class written from scratch. The fields above are then unused.
+        refused: The commands that such a store refuses without faults, and is not sent.
+        unserved: Those that never succeed without faults, but are sent.
     """
 
     defaults: tuple[str, ...] = ()
     time_factor: float = 1.0
     own_checks: tuple[str, ...] = ()
+    family: Family | None = None
+    refused: tuple[str, ...] = ()
+    unserved: tuple[str, ...] = ()
 
     def to_value(self) -> dict[str, Any]:
         """Serialize to the value of the key."""
+        if self.family is not None:
+            commands = {"refused": list(self.refused), "unserved": list(self.unserved)}
+            return {"family": self.family.value, **commands}
         return {
             "defaults": list(self.defaults),
             "time_factor": self.time_factor,
@@ -53,6 +69,10 @@ def parse_fitting(value: object) -> Fitting:
             **others,
         } if not others and all(isinstance(name, str) for name in (*defaults, *checks)):
             return Fitting(tuple(defaults), factor, tuple(checks))
+        case {"family": str(family), "refused": [*refused], "unserved": [*unserved]} if (
+            family in tuple(Family) and all(isinstance(one, str) for one in (*refused, *unserved))
+        ):
+            return Fitting(family=Family(family), refused=tuple(refused), unserved=tuple(unserved))
     raise FieldError(value, "what splitbrain wrote here", hint="remove this key")
 
 
@@ -62,9 +82,17 @@ def fitting_of(scenario: Scenario) -> Fitting | None:
     return None if value is None else parse_fitting(value)
 
 
-def fitting_notes(scenario: Scenario) -> Iterator[str]:
-    """Say which parameters no seed draws, and whether the scenario's times have changed."""
+def fitting_notes(scenario: Scenario, violated: Iterable[str] = ()) -> Iterator[str]:
+    """Say how the search was fitted. ``violated`` has the names of the results that failed."""
     fitting = fitting_of(scenario)
+    if fitting is not None and fitting.family is not None:
+        yield family_note(scenario, fitting.family, fitting.refused)
+        if fitting.unserved:
+            yield unserved_note(fitting.unserved)
+        checks = {name.partition("[")[0] for name in violated}
+        yield from relaxing_notes(scenario, fitting.refused, checks)
+    if fitting is None:
+        yield from _replaced_default_notes(scenario)
     if fitting is None or not fitting.defaults:
         return
     name = scenario.right.classes[0].__name__
@@ -75,3 +103,23 @@ def fitting_notes(scenario: Scenario) -> Iterator[str]:
     yield note
     if "k" in fitting.defaults and all(spec.id != "delivered-to-all" for spec in scenario.checks):
         yield "delivery was not checked, because a rumor may die out with this k; it must go cold"
+
+
+def _replaced_default_notes(scenario: Scenario) -> Iterator[str]:
+    """Name the defaults of a subclass that a file with draws, such as a search's copy, replaces."""
+    draws = scenario.raw.get("draw") or scenario.raw.get("drawn")
+    if not draws or scenario.right.named:
+        return
+    tested = under_test(scenario.right.classes[0])
+    drawn = (one for entry in draws.values() for one in _settings_of(entry))
+    paths = {*draws, *drawn, *(f"parameters.{key}" for key in scenario.parameters)}
+    if replaced := [one.key for one in tested.defaults if f"parameters.{one.key}" in paths]:
+        yield (
+            f"this scenario replaces {tested.cls.__name__}'s own {join_with_and(replaced)}; "
+            f"`splitbrain fuzz {scenario.protocol}` keeps a class's defaults"
+        )
+
+
+def _settings_of(entry: object) -> list[str]:
+    alternatives = entry.get("one_of", ()) if isinstance(entry, Mapping) else ()
+    return [path for alternative in alternatives for path in alternative]

@@ -5,5 +5,12 @@ the Python API and pytest alike. These modules provide the parts:
 
 * `table`: names the scenario for the subclasses of each bundled protocol.
 * `files`: finds the file that a release had. Those of earlier releases are in ``frozen/``.
-* `portable_search`: builds a search for a class written from scratch, from a file in ``portable/``.
+* `class_fitting`: decides whether a class is fitted as a subclass, or gets a portable file.
+
+For a class written from scratch:
+
+* `families` and `family_choice`: infer its family in a pilot, or say what the user must write.
+* `portable_search`: builds its search from a file in ``portable/``, which `portable_files` reads.
+* `stores`: chooses the commands and checks of a store. `pilots` runs the pilots.
+* `auto_files`: completes a file with ``checks: auto``.
 """

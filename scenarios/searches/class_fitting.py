@@ -6,13 +6,14 @@ from collections.abc import Mapping
 from contextlib import suppress
 from typing import Any
 
+from splitbrain.scenarios.model import has_auto
 from splitbrain.scenarios.process.class_under_test import ClassUnderTest, under_test
-from splitbrain.scenarios.process.core_protocols import core_protocol
 from splitbrain.scenarios.process.node_kinds import parse_kinds
 from splitbrain.scenarios.process.registry import resolve
 from splitbrain.scenarios.reading.overrides import with_overrides
 from splitbrain.scenarios.reading.setting_paths import Raw
 from splitbrain.scenarios.releases import release_in
+from splitbrain.scenarios.searches.table import CORE_PORTABLE_FILES, OTHER_PORTABLE_FILES
 from splitbrain.sim.validation import FieldError
 
 
@@ -43,14 +44,27 @@ def protocols_by_path(raw: Mapping[str, Any]) -> dict[str, object]:
     return {"protocol": protocol}
 
 
-def foreign_data(raw: Raw, changes: Mapping[str, Any]) -> Raw | None:
-    """Return the portable part of a core search, if the overrides give it a foreign protocol."""
-    from splitbrain.scenarios.searches.portable_search import portable_data  # it simulates
+def portable_file_for(raw: Raw, changes: Mapping[str, Any]) -> str:
+    """Name the portable file for a protocol that does not extend the search's; otherwise ""."""
+    bundled = raw["protocol"]
+    if "protocol" not in changes or not isinstance(bundled, str):
+        return ""
+    try:
+        kinds = parse_kinds(changes["protocol"])
+    except FieldError:  # the loader reports it
+        return ""
+    if not kinds.named and issubclass(kinds.classes[0], resolve(bundled).cls):
+        return ""
+    return CORE_PORTABLE_FILES.get(raw["name"]) or OTHER_PORTABLE_FILES.get(bundled, "")
 
-    core = core_protocol(raw["name"].removeprefix("fuzz-"))
-    if core is None or core.name == "gossip-heartbeat" or "protocol" not in changes:
-        return None
-    kinds = parse_kinds(changes["protocol"])
-    if not kinds.named and issubclass(kinds.classes[0], resolve(core.registered).cls):
-        return None
-    return portable_data(core.name, kinds, changes)
+
+def is_auto_from_scratch(raw: Mapping[str, Any]) -> bool:
+    """Return whether a file has ``checks: auto``, and only classes that inherit no guarantees."""
+    if not has_auto(raw.get("checks")):
+        return False
+    try:
+        kinds = parse_kinds(raw.get("protocol"))
+    except FieldError:  # the loader reports it
+        return False
+    tested = map(under_test, kinds.classes)
+    return not kinds.has_programs and all(one.own_classes and not one.family for one in tested)

@@ -1,92 +1,112 @@
-"""The parts of the five core fuzzing scenarios that apply to anyone's implementation.
-
-Each file in ``portable/`` uses only what ``docs/contracts.md`` documents. We do not know an
-implementation's timeouts, so the files give times as multiples of ``T``: its time scale, which a
-pilot run measures.
-"""
+"""Builds the search of a protocol written from scratch, from the portable file of its family."""
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
-from typing import Any, get_origin
+from typing import Any
 
-from splitbrain.protocols.spec import spec_of
-from splitbrain.protocols.values import MS
-from splitbrain.scenarios.auto.generator import auto_settings
-from splitbrain.scenarios.process.class_loading import hints_of
-from splitbrain.scenarios.process.node_kinds import Kinds
-from splitbrain.scenarios.reading.drawn_configurations import read_with_draw
+from splitbrain.protocols.contract import declaration_of
+from splitbrain.scenarios.auto.fault_model import fault_model
+from splitbrain.scenarios.process.node_kinds import Kinds, parse_kinds
+from splitbrain.scenarios.reading.draw_syntax import LASTING_FAULTS
 from splitbrain.scenarios.reading.overrides import with_overrides
-from splitbrain.scenarios.reading.setting_paths import Raw
-from splitbrain.scenarios.reading.yaml import read_yaml
-from splitbrain.scenarios.releases import KEY, Release, release_in
+from splitbrain.scenarios.reading.scenario import read_scenario
+from splitbrain.scenarios.reading.setting_paths import Raw, with_values
+from splitbrain.scenarios.releases import Release, release_in
+from splitbrain.scenarios.runs.family_notes import Family
+from splitbrain.scenarios.runs.fitting_record import FITTED, Fitting
+from splitbrain.scenarios.searches import pilots, stores
+from splitbrain.scenarios.searches.families import TRANSACT, Call, infer_families, possible_calls
 from splitbrain.scenarios.searches.files import PORTABLE, file_in_release
+from splitbrain.scenarios.searches.portable_files import read_at_scale
+from splitbrain.scenarios.searches.table import PORTABLE_FAMILIES
 from splitbrain.scenarios.traffic.workload import operations_of
-from splitbrain.sim.units import format_duration, parse_duration
-
-_TIME = re.compile(r"\b(\d+(?:\.\d+)?)T\b")  # such as 3T or 0.5T
-_PILOT_SCALE_US = 100 * MS
-_PILOT_DURATION = "80s"  # the pilot considers timeouts of up to an eighth of this
-_PILOT_KEYS = ("parameters", "node_parameters", "nodes", "assumptions", "workload", "traffic")
-_FIRST_PILOT = Release(1, 1)  # it measured the time scale alike for all earlier releases
-_REFUSED = ["a2", "b3", "a5"]  # the transactions on which one node votes no
+from splitbrain.sim.units import parse_positive_duration
+from splitbrain.sim.validation import FieldError
 
 
-def portable_data(name: str, kinds: Kinds, changes: Mapping[str, Any]) -> Raw:
-    """Return the data of the portable file ``name`` for the overrides' ``protocol``.
+def portable_data(name: str, changes: Mapping[str, Any]) -> Raw:
+    """Return the data of the portable file ``name`` for the overrides' ``protocol``, with them.
 
     Raises:
-        FieldError: If the pilot's scenario is invalid.
+        FieldError: If the protocol cannot run with these overrides.
+        ScenarioError: If the path of an override is invalid.
     """
-    takes_transactions = any("Transact" in operations_of(cls) for cls in kinds.classes)
-    if name == "two-phase-commit" and takes_transactions:
+    kinds, release = parse_kinds(changes["protocol"]), release_in(changes)
+    family = PORTABLE_FAMILIES[name]
+    if family is Family.COMMIT and any(TRANSACT in operations_of(cls) for cls in kinds.classes):
         name = "transactions"
-    release = release_in(changes)
-    text = file_in_release(PORTABLE / f"{name}.yaml", release).read_text(encoding="utf-8")
+    current = PORTABLE / f"{name}.yaml"
+    file = file_in_release(current, release)
+    if file == current:  # which is adapted even if it is newer than the release
+        release = max(release, Release(1, 2))
+    call = _own_call(family, kinds, changes) if release.adapts_portable_files else None
 
     def at_scale(scale_us: int) -> Raw:
-        scaled = _TIME.sub(lambda time: format_duration(round(float(time[1]) * scale_us)), text)
-        raw: Any = read_yaml(scaled.encode()).value
-        counts = [changes["nodes"]] if "nodes" in changes else raw["draw"]["nodes"]
-        sizes = [_cluster(kinds, count, is_given="nodes" in changes) for count in counts]
-        draw = {key: value for key, value in raw["draw"].items() if key != "nodes"}
-        draw["cluster"] = {"one_of": sizes}
-        return {**raw, **sizes[0], "protocol": changes["protocol"], "draw": draw}
+        raw = read_at_scale(file, scale_us, changes)
+        if name == "store":
+            return stores.with_fitting_commands(raw, changes)
+        return raw if call is None else _with_call(raw, call)
 
-    if "time_scale" in changes:
-        return with_overrides(at_scale(parse_duration(changes["time_scale"])), changes)
-    given = {key: value for key, value in changes.items() if key.partition(".")[0] in _PILOT_KEYS}
-    pilot = {**at_scale(_PILOT_SCALE_US), "time_scale": None, "duration": _PILOT_DURATION}
-    pilot = with_overrides(pilot, {**given, KEY: str(max(release, _FIRST_PILOT))})
-    measured_scale_us = auto_settings(read_with_draw(pilot, None)).time_scale_us
-    return with_overrides(at_scale(measured_scale_us), changes)
+    if changes.get("time_scale") is None:
+        pilot = at_scale(pilots.DEFAULT_SCALE_US)
+        if "commands" in pilot["draw"]:  # another command may raise an exception at once
+            pilot["traffic"]["mix"] = stores.READS_AND_WRITES
+        scale_us = pilots.measure_scale_us(pilot, changes, release)
+    else:
+        scale_us = _given_scale_us(changes["time_scale"])
+    raw = at_scale(scale_us)
+    if not release.adapts_portable_files:
+        return with_overrides(raw, changes)
 
-
-def _cluster(kinds: Kinds, nodes: Any, is_given: bool) -> Raw:
-    """Return the scenario keys for a cluster of about this many nodes, or of exactly these.
-
-    A kind has one node if another's parameter of that name is a single node id, as a participant's
-    ``coordinator`` is. One node votes no on a few transactions, if its class lets us say so.
-    """
-    if kinds.named and not is_given:
-        single = [
-            kind.name for kind in kinds if any(_takes_one(cls, kind.name) for cls in kinds.classes)
-        ]
-        size_of_others = max(2, nodes - len(single))
-        nodes = {kind.name: 1 if kind.name in single else size_of_others for kind in kinds}
-    nodes_by_kind = nodes if isinstance(nodes, Mapping) else {"": nodes}
-    last = 0
-    refusing = Raw()
-    for name, count in nodes_by_kind.items():
-        # A kind has either a number of nodes or a list of their ids.
-        ids = [f"n{last + n + 1}" for n in range(count)] if isinstance(count, int) else count
-        last += len(ids)
-        classes = [kind.protocol.cls for kind in kinds if kind.name == name]
-        if any("refuses" in spec_of(cls).params for cls in classes):
-            refusing |= {node: {"refuses": _REFUSED} for node in ids[-1:]}
-    return {"nodes": nodes, "node_parameters": refusing}
+    system = pilots.system_changes(raw, changes, release)
+    assumed = fault_model(read_scenario(with_overrides(raw, system))).assumptions
+    may_stay_down = assumed.crashes != "none" and assumed.max_failures != 0
+    if family is Family.COMMIT:  # otherwise we cannot tell whether a survivor may wait
+        promises = {declaration_of(cls).may_block for cls in kinds.classes}
+        may_stay_down = may_stay_down and bool(promises - {None, "any-crash"})
+    raw = _with_lasting_faults(raw, may_stay_down, is_limited=assumed.max_failures is not None)
+    record = Fitting(family=family)
+    if name == "store":
+        service = stores.observe_service(raw, system, scale_us)
+        raw = stores.with_service(raw, service, crashes_last=assumed.crashes == "stop")
+        record = Fitting(family=family, refused=service.refused, unserved=service.unserved)
+    return {**with_overrides(raw, changes), FITTED: record.to_value()}
 
 
-def _takes_one(cls: type, kind: str) -> bool:
-    return kind in spec_of(cls).params and get_origin(hints_of(cls).get(kind)) is not tuple
+def _given_scale_us(value: object) -> int:
+    try:
+        return parse_positive_duration(value)
+    except FieldError as error:
+        raise error.with_path_prefix("time_scale") from None
+
+
+def _own_call(family: Family, kinds: Kinds, changes: Mapping[str, Any]) -> Call | None:
+    """Return the call that takes the place of ``Publish`` or ``Begin``, if one is needed."""
+    if family not in (Family.GOSSIP, Family.COMMIT) or "workload" in changes:
+        return None
+    calls = possible_calls(kinds)
+    if any(call.operation == TRANSACT for call in calls):
+        return None
+    return calls[0] if len(calls) == 1 else infer_families(changes).calls.get(family)
+
+
+def _with_call(raw: Raw, call: Call) -> Raw:
+    """Let each entry of the workload make another call, with the same rumor or transaction."""
+    workload = [{**one, **call.with_value(*one["with"].values())} for one in raw["workload"]]
+    return {**raw, "workload": workload}
+
+
+def _with_lasting_faults(raw: Raw, may_stay_down: bool, *, is_limited: bool) -> Raw:
+    """Keep the lasting faults within what the class assumes."""
+    entry = raw["draw"].get(LASTING_FAULTS)
+    if entry is None:
+        return raw
+    if not may_stay_down:
+        return with_values(raw, {}, without=[f"draw.{LASTING_FAULTS}"])
+    if not is_limited:
+        return raw
+    # Our listed crashes could exceed `max_failures`, which only the nemesis heeds.
+    stop = {"assumptions.crashes": "stop"}
+    cases = [stop if case else case for case in entry["one_of"]]
+    return with_values(raw, {f"draw.{LASTING_FAULTS}": {**entry, "one_of": cases}})

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import NamedTuple
 
+from splitbrain.scenarios.runs.family_notes import Family
+
 
 class Search(NamedTuple):
     """A scenario in ``hunts/``, and the protocol's kind of node there, if it has several."""
@@ -68,3 +70,41 @@ SEARCHES: Mapping[str, Search] = {
     "training-worker": Search("hunt-training-hangs", "worker"),
 }
 """The searches by registered protocol. ``fuzz-NAME`` names one, whatever its file is called."""
+
+
+class FamilySearch(NamedTuple):
+    """The search that chooses a family, and the file in ``portable/`` that it then runs."""
+
+    scenario: str
+    portable_file: str
+
+
+STORE_SEARCH = "fuzz-store"
+"""The only search without a bundled protocol."""
+FAMILY_SEARCHES: Mapping[Family, FamilySearch] = {
+    Family.STORE: FamilySearch(STORE_SEARCH, "store"),
+    Family.DETECTOR: FamilySearch("fuzz-heartbeat", "heartbeat"),
+    Family.GOSSIP: FamilySearch("fuzz-gossip", "gossip"),
+    Family.COMMIT: FamilySearch("fuzz-2pc", "two-phase-commit"),
+}
+"""The searches for protocols written from scratch."""
+PORTABLE_FAMILIES: Mapping[str, Family] = {
+    **{search.portable_file: family for family, search in FAMILY_SEARCHES.items()},
+    "raft": Family.STORE,
+    "phi-accrual": Family.DETECTOR,
+}
+"""The family of each file in ``portable/`` that a search can name."""
+CORE_PORTABLE_FILES: Mapping[str, str] = {
+    "fuzz-raft": "raft",
+    "fuzz-heartbeat": "heartbeat",
+    "fuzz-phi-accrual": "phi-accrual",
+    "fuzz-rumor": "gossip",
+    "fuzz-two-phase-commit": "two-phase-commit",
+}
+"""The file that a core search runs for a class that does not extend its protocol."""
+OTHER_PORTABLE_FILES: Mapping[str, str] = {
+    **dict.fromkeys(("multi-paxos", "abd"), "store"),
+    **dict.fromkeys(("ping-ack", "gossip-heartbeat", "swim", "lifeguard"), "heartbeat"),
+    **dict.fromkeys(("three-phase-commit", "paxos-commit"), "two-phase-commit"),
+}
+"""The same for the searches of other protocols that belong to a family, by protocol."""

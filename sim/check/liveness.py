@@ -34,6 +34,7 @@ def check_bounded_progress(
     end_us: int,
     earlier: Sequence[OperationRecord] = (),
     retry_us: Mapping[str, int] = {},
+    may_fail: bool = False,
 ) -> Result:
     """Check that every operation invoked from ``stable_us`` on succeeded within ``bound_us``.
 
@@ -43,6 +44,7 @@ def check_bounded_progress(
 
     ``earlier`` are the operations invoked before that time. A client in ``retry_us`` repeats its
     request at least that often, so its operation must end within the bound of the next retry.
+    With ``may_fail``, an operation may also end without success, but must end in time.
     """
     invoked = [record for record in records if record.invoked_us >= stable_us]
     checked = [
@@ -51,6 +53,8 @@ def check_bounded_progress(
     evidence = Evidence()
     evidence.count(PROGRESS, len(checked))
     failed = [record for record in checked if _describe_failed_or_late_op(record, bound_us)]
+    if may_fail:
+        failed = [record for record in failed if _is_late(record, bound_us)]
     if failed:
         record = min(failed, key=lambda record: _failure_time_us(record, bound_us))
         failure = _describe_failed_or_late_op(record, bound_us)
@@ -90,7 +94,12 @@ def check_bounded_progress(
     took = max((r.completed_us or 0) - r.invoked_us for r in checked)
     facts = {"operations": len(checked), "slowest_us": took}
     n_operations = "1 operation" if len(checked) == 1 else f"{len(checked)} operations"
-    return evidence.verdict(f"{n_operations} from {stable_time} on succeeded in time", facts)
+    ended = "ended" if may_fail else "succeeded"
+    return evidence.verdict(f"{n_operations} from {stable_time} on {ended} in time", facts)
+
+
+def _is_late(record: OperationRecord, bound_us: int) -> bool:
+    return record.completed_us is None or record.completed_us > record.invoked_us + bound_us
 
 
 def _failure_time_us(record: OperationRecord, bound_us: int) -> int:
@@ -101,9 +110,9 @@ def _failure_time_us(record: OperationRecord, bound_us: int) -> int:
 
 def _describe_failed_or_late_op(record: OperationRecord, bound_us: int) -> str:
     """Describe how an operation failed or missed its deadline; return "" if it did neither."""
-    outcome, completed_us = record.outcome, record.completed_us
+    outcome = record.outcome
     bound = format_duration(bound_us)
-    if outcome is None or completed_us is None or completed_us > record.invoked_us + bound_us:
+    if outcome is None or _is_late(record, bound_us):
         return f"did not complete within {bound}"
     if outcome.kind != "ok":
         return f"completed with {outcome.kind} ({outcome.value})"

@@ -1,6 +1,6 @@
 name: fuzz-heartbeat
 title: Fuzz a failure detector
-link: {latency: 1ms..5ms}
+link: {latency: 1L..5L}
 nemesis: auto
 time_scale: 1T
 draw:

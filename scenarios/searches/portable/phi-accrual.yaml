@@ -1,11 +1,11 @@
 name: fuzz-phi-accrual
 title: Fuzz an accrual failure detector, also on links with jitter
-link: {latency: 1ms..5ms}
+link: {latency: 1L..5L}
 nemesis: auto
 time_scale: 1T
 draw:
   nodes: [3, 3, 4]
-  link.latency: [1ms..5ms, 5ms, 0.01T..0.5T]
+  link.latency: [1L..5L, 5L, 0.01T..0.5T]
   time_scale: [1T, 2T]
   clocks: [null, {n2: {offset: 2m}, n3: {offset: 1h}}]
 checks:

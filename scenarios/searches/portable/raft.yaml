@@ -1,6 +1,6 @@
 name: fuzz-raft
 title: Fuzz a Raft server with a fixed membership
-link: {latency: 1ms..5ms}
+link: {latency: 1L..5L}
 traffic:
   {clients: 3, think: 0.5T, machine: kv, keys: 2, until: 14T,
    client: {deadline: null, timeout: 1T, backoff: {base: 0.05T, cap: 0.5T}}}
@@ -8,10 +8,17 @@ nemesis: auto
 time_scale: 1T
 draw:
   nodes: [3, 3, 3, 4, 5]
-  link.latency: [1ms..5ms, 1ms..20ms]
+  link.latency: [1L..5L, 1L..20L]
   traffic.client.timeout: [1T, 0.3T]
   time_scale: [1T, 1T, 0.4T]
-  disk: [null, null, {sync: 1ms..4ms}]
+  disk: [null, null, {sync: 1L..4L}]
+  bundled_lasting_faults:
+    one_of:
+      - {}
+      - {}
+      - {}
+      - assumptions.crashes: stop
+      - faults+: [{at: 4T, after: {sends: Response}, crash: trigger, optional: true}]
 checks:
   - replicated-log
   - linearizable

@@ -162,8 +162,8 @@ def campaign(
     `CampaignResult.explanations`, one seed of each kind of failure is run again with a trace.
 
     Args:
-        wanted: The scenario, in any form that `load` accepts. A subclass of a core protocol stands
-            for its fuzzing scenario, such as ``"fuzz-raft"``.
+        wanted: The scenario, in any form that `load` accepts. A process class stands for its
+            search, such as ``"fuzz-raft"`` or ``"fuzz-store"``.
         seeds: A count N for seeds 1 to N, or the seeds themselves.
         metrics: Metrics to plot, such as ``"qos.phi.t_d"``. Defaults to the main ones.
         workers: The number of processes, or ``"auto"`` for one per core. With more than one, a

@@ -10,19 +10,38 @@ from typing import Any
 
 from splitbrain._api.errors import ArgumentError
 from splitbrain._api.importable_names import drop_stale_code, reference, remember, with_references
-from splitbrain.scenarios.class_scenarios import EXPECTED, alternative_for, fuzzing_scenario_of
-from splitbrain.scenarios.loader import FOLDERS, ScenarioLike, expand_class, find, scenario_of
+from splitbrain.scenarios.class_scenarios import (
+    EXPECTED,
+    alternative_for,
+    fuzzing_scenario_of,
+    is_from_scratch,
+    scenario_of_class,
+)
+from splitbrain.scenarios.loader import (
+    FOLDERS,
+    ScenarioError,
+    ScenarioLike,
+    find,
+    is_class_name,
+    is_search,
+    scenario_of,
+)
 from splitbrain.scenarios.model import Scenario
-from splitbrain.scenarios.reading.overrides import format_assignment, parse_assignment
+from splitbrain.scenarios.reading.overrides import format_assignment
 from splitbrain.sim.programs.command.keys import remembering_trust
 from splitbrain.sim.validation import FieldError
+
+_IN_A_DICT = (
+    'put the protocol class in a dict: {"protocol": MyProcess, "nodes": 3, "duration": "10s"}'
+)
 
 
 def load(scenario: str | Path | Mapping[str, Any] | Scenario | type, /, **changes: Any) -> Scenario:
     """Load and validate a scenario. Every function that takes a scenario accepts these forms.
 
-    A subclass of a core protocol, or its ``module:Class``, stands for that protocol's fuzzing
-    scenario: ``sb.load(MyRaft)`` is ``sb.load("fuzz-raft", protocol=MyRaft)``.
+    A process class, or its ``module:Class``, stands for its search: for a subclass of the bundled
+    Raft, ``sb.load(MyRaft)`` is ``sb.load("fuzz-raft", protocol=MyRaft)``. A class written from
+    scratch gets the search of a store, a failure detector, gossip or atomic commit.
 
     A dict has the keys of a scenario file; ``protocol``, ``nodes`` and ``duration`` are required.
     Where a file says ``module:name``, a dict may hold the module-level class or function itself.
@@ -38,7 +57,7 @@ def load(scenario: str | Path | Mapping[str, Any] | Scenario | type, /, **change
 
     Args:
         scenario: The name of a bundled scenario, the path of a YAML file, a dict, a `Scenario`,
-            or a subclass of a core protocol.
+            or a process class.
         **changes: Scenario keys to override. Write ``__`` for each dot of a nested key:
             ``link__loss="5%"`` sets ``link.loss``. ``mistake="votes-twice"`` selects a seeded bug.
 
@@ -48,7 +67,7 @@ def load(scenario: str | Path | Mapping[str, Any] | Scenario | type, /, **change
     Raises:
         ScenarioError: If the scenario is missing or invalid. It lists every validation error.
         ArgumentError: If a class or function cannot be imported by name, such as a lambda, or if
-            a class that extends no core protocol is given as the scenario.
+            a class that has no search is given as the scenario.
 
     Example:
         ::
@@ -86,7 +105,7 @@ def load_with(
     is_written_in_python = isinstance(source, Mapping) and _holds_code(source.get("protocol"))
     if isinstance(source, Mapping):
         source = with_references(source)
-    elif not isinstance(source, Scenario):
+    elif not (isinstance(source, Scenario) or is_search(source)):
         folder = find(source).parent
         if folder not in FOLDERS.values() and str(folder.resolve()) not in sys.path:
             sys.path.append(str(folder.resolve()))
@@ -103,11 +122,19 @@ def without_class(
 ) -> tuple[ScenarioLike, Mapping[str, Any]]:
     """Replace a class, or its name, by the scenario and the override that it stands for."""
     if isinstance(source, str):
-        name, implied = expand_class(source)
-        return name, {**dict(map(parse_assignment, implied)), **overrides}
+        if not is_class_name(source):
+            return source, overrides
+        scenario, path = scenario_of_class(source, with_references(overrides))
+        return scenario, {path: source, **overrides}
     if not callable(source):
         return source, overrides
-    if (search := fuzzing_scenario_of(source)) is None:
+    search = fuzzing_scenario_of(source)
+    if is_from_scratch(source):
+        try:
+            search = scenario_of_class(reference(source), with_references(overrides))
+        except ScenarioError as error:
+            raise ArgumentError(f"{error}\nIn Python, {_IN_A_DICT}") from None
+    if search is None:
         raise ArgumentError(f"expected {EXPECTED}, got {source!r}; {_advice_for(source)}")
     scenario, path = search
     return scenario, {path: reference(source), **overrides}
@@ -122,9 +149,7 @@ def _advice_for(code: object) -> str:
             keywords = (f"{path.replace('.', '__')}={value!r}" for path, value in changes)
             arguments = ", ".join([repr(instead.scenario), *keywords])
             return f"{instead.reason}:\n  sb.campaign({arguments})"
-    return (
-        'put the protocol class in a dict: {"protocol": MyProcess, "nodes": 3, "duration": "10s"}'
-    )
+    return _IN_A_DICT
 
 
 def _holds_code(protocol: object) -> bool:

@@ -252,9 +252,9 @@ def resolve_run_argument(
 
 def _folder_stem(run: str, scenario: Scenario) -> str:
     """Name a scenario's folder. Classes share their scenario, so each adds a hash of its name."""
-    from splitbrain.scenarios.loader import expand_class
+    from splitbrain.scenarios.loader import is_class_name
 
-    if expand_class(run)[0] == run:
+    if not is_class_name(run):
         return scenario.name
     return f"{scenario.name}-{blake2b(run.encode(), digest_size=4).hexdigest()}"
 

@@ -99,7 +99,8 @@ def summarise(
     notes += derived_bound_notes(campaign.scenario, violations)
     if has_lasting_crash and summary["verdict"] == "ok":
         notes += undemanded_service_notes(campaign.scenario)
-    notes += fitting_notes(campaign.scenario)
+    failed_checks = (kind["first"].get("check", "") for kind in totals.failures.values())
+    notes += fitting_notes(campaign.scenario, failed_checks)
     notes += switch_off_notes(campaign.scenario, control)
     if unvaried := unvaried_settings(campaign.scenario, summary):
         summary["unvaried"] = unvaried

@@ -1,0 +1,99 @@
+"""The notes on a protocol written from scratch: what is demanded of it, and how to demand less."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+from enum import StrEnum
+
+from splitbrain._runtime import shell
+from splitbrain._runtime.text import join_with_and, join_with_or
+from splitbrain.scenarios.model import CheckSpec, Scenario, split_entry
+from splitbrain.sim.validation import format_flow
+
+
+class Family(StrEnum):
+    """A class of protocols that make the same promises, and so share a search."""
+
+    STORE = "store"
+    DETECTOR = "detector"
+    GOSSIP = "gossip"
+    COMMIT = "commit"
+
+    @property
+    def noun(self) -> str:
+        """Its name in a sentence."""
+        return _NOUNS[self]
+
+
+_NOUNS = {
+    Family.STORE: "a store",
+    Family.DETECTOR: "a failure detector",
+    Family.GOSSIP: "gossip",
+    Family.COMMIT: "atomic commit",
+}
+_DEMANDS = {
+    "linearizable": "be linearizable",
+    "replicated-log": "agree on its log",
+    "progress": "answer each request",
+    "eventual-leader": "elect a leader",
+    "strong-completeness": "suspect crashed nodes",
+    "eventual-strong-accuracy": "trust live ones once the faults end",
+    "atomic-commit": "decide each transaction alike on all nodes",
+    "atomic-transactions": "apply it atomically",
+}
+
+
+def family_note(scenario: Scenario, family: Family, refused: Collection[str]) -> str:
+    """Say as what the protocol is tested, and what its checks demand."""
+    demands = [demand for spec in scenario.checks if (demand := _demand(spec))]
+    note = f"tested as {family.noun}"
+    if demands:
+        note += f", which must {join_with_and(list(dict.fromkeys(demands)))}"
+    if refused:
+        note += f"; it refuses {join_with_and(list(refused))}, so no client sends that"
+    return note
+
+
+def _demand(spec: CheckSpec) -> str:
+    if spec.id == "recovers":
+        if spec.parameters.get("bound_us", 0) < 0:  # switched off
+            return ""
+        is_lasting = spec.parameters.get("tolerates", "none") != "none"
+        return "serve while a minority stays down" if is_lasting else "serve once the faults end"
+    if spec.id == "delivered-to-all":
+        if spec.parameters.get("may_lose") == "source-down":
+            return "bring each rumor to all live nodes, if its source stays up"
+        return "bring each rumor to all live nodes, even if others stay down"
+    return _DEMANDS.get(spec.id, f"pass {spec.id}")
+
+
+def unserved_note(commands: Collection[str]) -> str:
+    """Say which commands never succeed, even without faults."""
+    note = f"without faults, no {join_with_or(list(commands))} succeeds"
+    if "get" in commands or "put" in commands:
+        return f"{note}, and a store needs a working read and write"
+    return f"{note}. If the store does not support a command, respond to it with `sb.fail`"
+
+
+def relaxing_notes(
+    scenario: Scenario, refused: Collection[str], violated: Collection[str]
+) -> Iterator[str]:
+    """Offer the override for a protocol that promises less than a ``violated`` check demands.
+
+    The checks about nodes that stay down say that themselves, since it depends on the run's faults.
+    """
+    if scenario.completion is not None:  # an override cannot replace one of the checks of `auto`
+        return
+    if "linearizable" in violated:
+        if refused and scenario.traffic and scenario.traffic.options.attempts_max is None:
+            # A register has no log in which it could recognize a write that is sent twice.
+            yield _offer("relies on clients that never retry", "traffic.client.attempts=1")
+        else:
+            yield _offer("is only sequentially consistent", "checks.linearizable=sequential")
+    elif violated == {"eventual-strong-accuracy"}:
+        others = [one for one in scenario.raw["checks"] if split_entry(one)[0] not in violated]
+        yield _offer("never revokes a suspicion", f"checks={format_flow(others)}")
+
+
+def _offer(design: str, assignment: str) -> str:
+    return f"if by design it {design}, pass {shell.join(shell.set_options([assignment]))}"

@@ -1,0 +1,125 @@
+"""Completes a file with ``checks: auto`` whose protocol is written from scratch.
+
+With ``nemesis: auto``, the file means the search of the protocol's family, and its keys are
+overrides. Without that, it gets only the search's nodes, load and checks, and keeps its own faults.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+from splitbrain.scenarios.auto.needs import Needs
+from splitbrain.scenarios.checks.parse import parse_checks
+from splitbrain.scenarios.model import AUTO, ENDS_EARLY, Completion, Omission, Scenario, split_entry
+from splitbrain.scenarios.reading.drawn_configurations import read_with_draw
+from splitbrain.scenarios.reading.errors import ScenarioError
+from splitbrain.scenarios.reading.scenario import read_scenario
+from splitbrain.scenarios.reading.setting_paths import Raw
+from splitbrain.scenarios.searches.family_choice import choose_family
+from splitbrain.scenarios.searches.portable_search import portable_data
+from splitbrain.scenarios.searches.table import FAMILY_SEARCHES
+from splitbrain.sim.faults.faults import Crash
+from splitbrain.sim.faults.nemesis_spec import NemesisSpec
+from splitbrain.sim.units import format_duration, parse_duration
+from splitbrain.sim.validation import FieldError
+
+_SHOWN = ("nodes", "duration", "link", "traffic", "workload", "checks")
+_DRAFT_DURATION = "8760h"  # a year, in which every fault fits
+
+
+def read_auto(written: Raw, source: Path | None) -> Scenario:
+    """Complete the data of such a file and build its scenario, or raise FieldErrors."""
+    given = {key: value for key, value in written.items() if value is not None}
+    listed = [] if given["checks"] == AUTO else [one for one in given["checks"] if one != AUTO]
+    changes = _as_overrides(given)
+    try:
+        family = choose_family(changes, path=("checks",))
+        data = portable_data(FAMILY_SEARCHES[family].portable_file, changes)
+    except ScenarioError as error:  # an override is a key of the file, whose error has a line
+        _read_draft(given, source)
+        raise FieldError(AUTO, "a list of checks", path=("checks",), hint=str(error)) from None
+    data = {
+        key: value for key, value in data.items() if key in given or key not in ("name", "title")
+    }
+    omitted: list[Omission] = []
+    if given.get("nemesis") != AUTO:
+        data, omitted = _without_search(data, given, source)
+    data["checks"] = _merged(data["checks"], listed)
+    scenario = read_with_draw(data, source)
+    completion = Completion(
+        # The default name comes from the file's, which a sweep's workers do not know.
+        written={"name": scenario.name, "title": scenario.title, **written},
+        completed=scenario.raw,
+        assumed={key: data[key] for key in _SHOWN if data.get(key) not in (None, given.get(key))},
+        omitted=tuple(omitted),
+        derived_bounds=(),
+    )
+    return replace(scenario, completion=completion)
+
+
+def _as_overrides(given: Raw) -> Raw:
+    """Let each key replace the search's, but only add to its closed loop of clients."""
+    changes = {key: value for key, value in given.items() if key != "checks"}
+    traffic = changes.get("traffic")
+    if isinstance(traffic, Mapping) and traffic.keys().isdisjoint(("calls", "loop", "rate")):
+        del changes["traffic"]
+        changes |= {f"traffic.{key}": value for key, value in traffic.items()}
+    return changes
+
+
+def _read_draft(data: Raw, source: Path | None) -> Scenario:
+    placeholders = {"nodes": 3, "duration": _DRAFT_DURATION}
+    return read_scenario({**placeholders, **data, "checks": None, "draw": None}, source)
+
+
+def _without_search(data: Raw, given: Raw, source: Path | None) -> tuple[Raw, list[Omission]]:
+    """Remove the draws and the nemesis, and let the run outlast the file's own faults."""
+    of_search = ("draw", "nemesis", "time_scale", ENDS_EARLY)
+    data = {key: value for key, value in data.items() if key in given or key not in of_search}
+    if isinstance(data.get("traffic"), dict) and "until" not in given.get("traffic", ()):
+        data["traffic"].pop("until", None)
+    search_us = parse_duration(data["duration"]) if "duration" not in given else 0
+    timed = {key: value for key, value in data.items() if key in given or key != "duration"}
+    if isinstance(given.get("nemesis"), Mapping) and "stop" not in given["nemesis"]:
+        del timed["nemesis"]  # its faults would spread over the whole year
+    draft = _read_draft(timed, source)
+    omitted = dict(_untestable_checks(draft))
+    unchecked = [one for one in data["checks"] if split_entry(one)[0] in omitted]
+    data["checks"] = [one for one in data["checks"] if one not in unchecked]
+    if search_us:
+        ends_us = [draft.last_planned_end_us, *(item.last_us for item in draft.workload)]
+        if isinstance(draft.nemesis, NemesisSpec):
+            ends_us.append(draft.nemesis.latest_fault_end_us)
+        bound_us = Needs.of(parse_checks(data["checks"])).bound_us
+        data["duration"] = format_duration(max(ends_us) + bound_us + search_us)
+    names = (split_entry(one)[0] for one in unchecked)
+    return data, [Omission(name, omitted[name]) for name in names]
+
+
+def _untestable_checks(draft: Scenario) -> Iterator[tuple[str, str]]:
+    """Yield the checks that a correct protocol may not pass under a file's faults, with why."""
+    lasting = [fault for fault in draft.faults if fault.until_us is None]
+    if draft.nemesis is None and not any(isinstance(fault, Crash) for fault in lasting):
+        yield "strong-completeness", "no node crashes for good"
+    if lasting:
+        yield "progress", "a fault lasts; `recovers` demands service while a majority is up"
+    if draft.has_lossy_links and draft.link_losses_end_us is None:
+        for check in ("progress", "eventual-strong-accuracy"):
+            yield check, "the links never stop losing messages"
+
+
+def _merged(ours: list[Any], listed: list[Any]) -> list[Any]:
+    """Give our checks the options that the file lists for them, and append its other checks."""
+    checks = list(ours)
+    names = [split_entry(entry)[0] for entry in ours]
+    for entry in listed:
+        name, options = split_entry(entry)
+        if name in names and isinstance(options, Mapping):
+            index = names.index(name)
+            checks[index] = {name: {**split_entry(checks[index])[1], **options}}
+        else:
+            checks.append(entry)
+    return checks

@@ -1,0 +1,59 @@
+"""Short runs that show how a class written from scratch behaves, before its search is built."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from splitbrain.protocols.values import MS, SECOND
+from splitbrain.scenarios.auto.generator import auto_settings
+from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.reading.drawn_configurations import read_with_draw, validating_values_late
+from splitbrain.scenarios.reading.overrides import with_overrides
+from splitbrain.scenarios.reading.setting_paths import Raw, full_path
+from splitbrain.scenarios.releases import KEY, Release
+from splitbrain.scenarios.runner import run_scenario
+from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.scenarios.verdict.simulator import silence
+from splitbrain.sim.units import format_duration
+
+DEFAULT_SCALE_US = 100 * MS
+"""The time scale until it is measured, and that of a class without timeouts."""
+MAX_DURATION_US = 80 * SECOND
+"""The length of the run that measures the time scale, which is at most an eighth of it."""
+_SYSTEM = ("parameters", "node_parameters", "nodes", "assumptions", "workload", "traffic")
+_FIRST_RELEASE = Release(1, 1)  # it measured the time scale alike for all earlier releases
+
+
+def system_changes(raw: Raw, changes: Mapping[str, Any], release: Release) -> Raw:
+    """Select the overrides that describe the system and its load, and not its faults or checks."""
+    sections = (*_SYSTEM, "link", "topology") if release.adapts_portable_files else _SYSTEM
+    selected = {
+        path: value
+        for path, value in changes.items()
+        if full_path(raw, path).partition(".")[0] in sections
+    }
+    return {**selected, KEY: str(max(release, _FIRST_RELEASE))}
+
+
+def measure_scale_us(raw: Raw, changes: Mapping[str, Any], release: Release) -> int:
+    """Measure the time scale, in a scenario whose data ``raw`` has `DEFAULT_SCALE_US`."""
+    unscaled = {**raw, "time_scale": None, "duration": format_duration(MAX_DURATION_US)}
+    pilot = auto_settings(_read(with_overrides(unscaled, system_changes(raw, changes, release))))
+    has_timeout = bool(pilot.pilot.timer_us or pilot.pilot.recovery_us)
+    if has_timeout or not release.adapts_portable_files:
+        return pilot.time_scale_us
+    # A few round trips would leave a quorum's two phases no time for a slow link or disk.
+    return max(pilot.time_scale_us, DEFAULT_SCALE_US)
+
+
+def run_once(raw: Raw) -> RunResult:
+    """Run a scenario's base settings. An exception is the run's ``error``."""
+    scenario = _read({**raw, "draw": None, "nemesis": None})
+    with silence():
+        return run_scenario(scenario, 0, trace=False, raises=False, probing="never")
+
+
+def _read(raw: Raw) -> Scenario:
+    with validating_values_late():
+        return read_with_draw(raw, None)
