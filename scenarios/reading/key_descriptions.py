@@ -24,7 +24,7 @@ SCENARIO = {
     "traffic": "Simulated clients, which send requests over the network.",
     "faults": "The faults to inject in every run.",
     "nemesis": "Random faults drawn from the seed: `auto`, or your own settings.",
-    "checks": "The properties that must hold. `auto` stands for a core protocol's guarantees.",
+    "checks": "The properties that must hold. `auto` stands for the protocol's guarantees.",
     "metrics": "The measurements to report.",
     "duration": "The simulated time of a run, after the start-up of any servers. "
     "Default for a core protocol: long enough to recover from the last fault.",
@@ -36,7 +36,7 @@ SCENARIO = {
     "sometimes": "Named coverage conditions, which some run of a campaign must reach.",
     "draw": "Settings that each seed draws: a list of choices or a range, by path.",
     "drawn": "In a stored run, the `draw` that its settings came from. splitbrain writes this key.",
-    "fitted": "How a `fuzz-*` was fitted to a subclass's defaults. splitbrain writes this key.",
+    "fitted": "How a `fuzz-*` was fitted to a user's class. splitbrain writes this key.",
     "assumptions": "The system model that `nemesis: auto` stays within. Default: the protocol's.",
     "time_scale": "The unit of time of `nemesis: auto`. Default: an estimate.",
     "simpy": "Generator functions that run as SimPy processes beside the cluster.",

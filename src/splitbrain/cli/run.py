@@ -146,8 +146,8 @@ def command(
 ) -> None:
     """Run a bundled scenario (see splitbrain list) or a scenario file.
 
-    A file or link shared from the browser lab (splitbrain site) also works. Your subclass of a core
-    protocol, given as module:Class, runs in that protocol's fuzzing scenario, such as fuzz-raft.
+    A file or link shared from the browser lab (splitbrain site) also works. Your process class,
+    given as module:Class, runs one seed of its search, as under splitbrain fuzz.
 
     Prints a timeline of what happened, and the verdict. Stores the trace, the result, the scenario,
     the faults, a viewer (view.html) and, if matplotlib is installed, a plot in runs/NAME-seedN-….
