@@ -1,4 +1,4 @@
-"""Reads the labelled subclasses, and the scenarios that are aimed at them."""
+"""Reads the labelled classes, and the scenarios that are aimed at them."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from typing import Any, NamedTuple
 
 from splitbrain.scenarios.reading.yaml import read_yaml
 
+SCRATCH = "scratch"
 _MODULES_BY_SAMPLE = {
     "liveness": ("liveness_bugs", "correct_changes"),
     "reported": ("reported_raft_bugs", "reported_other_bugs", "reported_correct_changes"),
@@ -16,7 +17,7 @@ _MODULES_BY_SAMPLE = {
 
 
 class Case(NamedTuple):
-    """A subclass with its label.
+    """A class with its label.
 
     Attributes:
         path: The class, as ``module:Class``.
@@ -49,6 +50,19 @@ def read_cases() -> list[Case]:
             path = _find_class(entry["class"], modules)
             aimed = {"protocol": path, **entry["scenario"]}
             cases.append(Case(path, sample, entry["label"], entry.get("settings", {}), aimed))
+    return cases
+
+
+def read_scratch_cases() -> list[Case]:
+    """Return the protocols that extend no bundled class, each followed by its broken subclasses."""
+    listed: Any = read_yaml(Path(__file__).with_name("scratch_cases.yaml").read_bytes()).value
+    cases = []
+    for protocol in listed["protocols"]:
+        module = f"benchmarks.changes.scratch.{protocol['module']}"
+        cases.append(Case(f"{module}:{protocol['correct']}", SCRATCH, "correct", {}))
+        cases += [
+            Case(f"{module}:{bug['class']}", SCRATCH, "broken", {}) for bug in protocol["bugs"]
+        ]
     return cases
 
 

@@ -3,7 +3,7 @@
 import pytest
 
 import splitbrain as sb
-from benchmarks.changes.cases import read_cases
+from benchmarks.changes.cases import read_cases, read_scratch_cases
 from tests.tiers import long_except
 
 pytestmark = pytest.mark.slow
@@ -21,3 +21,14 @@ MISSED = "AdmitsOneWritePerClient"
 def test_aimed_scenario_is_violated_only_if_the_class_is_broken(name):
     verdict = sb.run(dict(CASES[name].aimed), trace=False).verdict.verdict
     assert verdict == {"broken": "violated", "correct": "ok"}[CASES[name].label]
+
+
+SCRATCH = {case.name: case for case in read_scratch_cases()}
+FAILING_SEEDS = {"CasPaxos": ("ReadsSkipAccept", 1), "PresumedCommit": ("UnforcedCollecting", 1)}
+
+
+@pytest.mark.parametrize("correct", FAILING_SEEDS)
+def test_search_tells_a_protocol_written_from_scratch_from_its_bug(correct):
+    broken, seed = FAILING_SEEDS[correct]
+    assert sb.run(SCRATCH[correct].path, seed, trace=False).passed
+    assert sb.run(SCRATCH[broken].path, seed, trace=False).verdict.verdict == "violated"
