@@ -360,6 +360,11 @@ class Release(NamedTuple):
         """Whether the search of a class written from scratch follows what a pilot shows of it."""
         return self >= (1, 2)
 
+    @property
+    def fits_searches_outside_core(self) -> bool:
+        """Whether a subclass's own timers and quorums also adapt a search outside the core."""
+        return self >= (1, 2)
+
 
 def _release_of(version: object) -> Release | None:
     found = _VERSION.fullmatch(str(version))

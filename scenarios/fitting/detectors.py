@@ -10,6 +10,7 @@ from math import ceil
 from splitbrain._runtime.parameters import written_name
 from splitbrain.protocols.derived_defaults import is_default
 from splitbrain.protocols.detectors.catalogue import KINDS
+from splitbrain.protocols.detectors.timeouts import FixedTimeout
 from splitbrain.scenarios.completion.conditions import conditions_of
 from splitbrain.scenarios.completion.guarantees import Guarantee, guarantees_of
 from splitbrain.scenarios.model import Scenario
@@ -23,6 +24,7 @@ from splitbrain.scenarios.reading.setting_paths import Raw, with_values
 from splitbrain.sim.units import format_duration, parse_duration
 
 _TIMELY = "timely-detection"
+_PERFECT = "eventually-perfect"
 _DETECTORS = "parameters.detectors"
 
 
@@ -58,6 +60,26 @@ def detection_factor(raw: Raw, defaults: Iterable[ClassDefault]) -> Fraction:
     bounds = (check[_TIMELY]["bound"] for check in raw["checks"] if _TIMELY in check)
     ratio = Fraction(own_us, max(map(parse_duration, bounds)))
     return Fraction(ceil(10 * ratio), 10)  # the times stay round
+
+
+def timeout_factor(raw: Raw) -> Fraction:
+    """Return how many times as long as ours the longest fixed timeout of the class is."""
+
+    def longest_us(own_keys: list[str]) -> int:
+        scenario = _without_faults(raw, own_keys)
+        detectors = scenario.maker()(scenario.nodes[0]).detectors
+        return max(
+            (one.timeout_us for _, one in detectors if isinstance(one, FixedTimeout)), default=0
+        )
+
+    return Fraction(ceil(10 * Fraction(longest_us(["detectors"]), longest_us([]))), 10)
+
+
+def with_own_gossip_detectors(raw: Raw, default: ClassDefault) -> Raw:
+    """Demand that each of the class's estimators is eventually perfect, within our bound."""
+    ours = raw["checks"][0][_PERFECT]
+    checks = [{_PERFECT: {**ours, "detector": name}} for name, _ in default.value]
+    return with_overrides(raw, {_DETECTORS: None, "checks": checks})
 
 
 def with_own_detectors(raw: Raw, default: ClassDefault) -> Raw:

@@ -7,12 +7,23 @@ from contextlib import suppress
 from typing import Any
 
 from splitbrain.scenarios.fitting.dependent_settings import with_default_pinned
-from splitbrain.scenarios.fitting.detectors import detection_factor, with_estimator_defaults
-from splitbrain.scenarios.fitting.times import time_factors, with_scaled_times
+from splitbrain.scenarios.fitting.detectors import (
+    detection_factor,
+    timeout_factor,
+    with_estimator_defaults,
+)
+from splitbrain.scenarios.fitting.times import (
+    time_factors,
+    with_duration_defaults,
+    with_scaled_times,
+)
 from splitbrain.scenarios.process.class_under_test import ClassUnderTest
+from splitbrain.scenarios.process.parameters import spellings
 from splitbrain.scenarios.reading.overrides import with_overrides
 from splitbrain.scenarios.reading.setting_paths import Raw, check_id, resolve_path
+from splitbrain.scenarios.releases import release_in
 from splitbrain.scenarios.runs.fitting_record import FITTED, Fitting
+from splitbrain.scenarios.searches.table import SEARCHES
 from splitbrain.sim.validation import FieldError, Path
 
 
@@ -28,16 +39,23 @@ def with_fitted_overrides(raw: Raw, tested: ClassUnderTest, changes: Mapping[str
     defaults = [
         default
         for default in tested.defaults
-        if not _is_overridden(default.key, own_parameters, unfitted)
+        if not _is_overridden(spellings(tested.cls, default.key), own_parameters, unfitted)
     ]
     if not (defaults or own_parameters):
         return unfitted  # the bounds were written for these parameters
 
     bundled = tested.family
-    raw = {"parameters": {}, "draw": {}, **raw, "protocol": unfitted["protocol"]}
+    raw = {"parameters": {}, "draw": {}, **raw}
+    if not SEARCHES[bundled].is_core:
+        if release_in(changes).fits_searches_outside_core:
+            raw = with_duration_defaults(raw)
+        else:
+            bundled = ""  # no rule for a protocol applies, so its defaults are only pinned
+    raw["protocol"] = unfitted["protocol"]
     factors = time_factors(raw, bundled, defaults)
-    if bundled == "heartbeat" and any(default.key == "detectors" for default in defaults):
-        factors = factors._replace(schedule=max(factors.schedule, detection_factor(raw, defaults)))
+    if bundled and any(default.key == "detectors" for default in defaults):
+        slower = detection_factor(raw, defaults) if bundled == "heartbeat" else timeout_factor(raw)
+        factors = factors._replace(schedule=max(factors.schedule, slower))
     elif bundled == "heartbeat" and factors.system != 1:
         raw = with_estimator_defaults(raw)
     fitted = with_scaled_times(raw, factors)
@@ -58,11 +76,11 @@ def _resolved_paths(raw: Raw, changes: Mapping[str, Any]) -> Iterator[Path]:
             yield resolve_path(raw, path)
 
 
-def _is_overridden(key: str, paths: list[Path], changed: Raw) -> bool:
+def _is_overridden(keys: tuple[str, ...], paths: list[Path], changed: Raw) -> bool:
     """Return whether one of the overridden ``paths`` in ``parameters`` sets a parameter."""
     if ("parameters",) in paths:
-        return key in (changed["parameters"] or ())
-    return any(path[1] == key for path in paths)
+        return any(key in keys for key in changed["parameters"] or ())
+    return any(path[1] in keys for path in paths)
 
 
 def _changed_checks(raw: Raw, changes: Mapping[str, Any]) -> tuple[str, ...]:

@@ -6,19 +6,64 @@ from collections.abc import Iterable, Mapping
 from fractions import Fraction
 from typing import Any, NamedTuple
 
+from splitbrain._runtime.parameters import written_name
+from splitbrain.protocols.derived_defaults import is_default
+from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.process.class_defaults import ClassDefault
+from splitbrain.scenarios.process.node_kinds import parse_kinds
+from splitbrain.scenarios.process.parameters import spellings
+from splitbrain.scenarios.process.registry import resolve
 from splitbrain.scenarios.reading.draw_syntax import NEEDS, parse_draw
 from splitbrain.scenarios.reading.setting_paths import Raw
 from splitbrain.sim.units import format_duration, parse_duration
 from splitbrain.sim.validation import FieldError
 
 # The timers that set a protocol's pace. The first is the one that the network must be fast enough
-# for. Other durations, such as the lifetime of a session, say nothing about the pace.
+# for. Other durations, such as the lifetime of a session, say nothing about the pace. A timer
+# that has an alias is listed under the name of its field.
 _TIMERS = {
     "raft": ("election_timeout", "heartbeat"),
     "two-phase-commit": ("vote_timeout", "inquire", "resend"),
     "heartbeat": ("interval", "initial_grace"),
     "rumor": ("period",),
+    "ping-ack": ("timeout", "interval", "timeout_min"),
+    "gossip-heartbeat": ("interval",),
+    "anti-entropy": ("period",),
+    "swim": ("interval",),
+    "lifeguard": ("interval",),
+    "three-phase-commit": ("answer_timeout", "inquire"),
+    "paxos-commit": ("vote_timeout", "inquire", "resend"),
+    "paxos": ("retry_most", "retry_least"),
+    "multi-paxos": ("election_timeout", "heartbeat"),
+    "pbft": ("view_timeout", "status"),
+    "bully": ("answer_timeout", "victor_timeout", "check"),
+    "omega": ("interval", "initial_grace"),
+    "fifo-broadcast": ("ask_every",),
+    "causal-broadcast": ("ask_every",),
+    "total-order-broadcast": ("ask_every",),
+    "clocks": ("tell",),
+    "ricart-agrawala": ("work",),
+    "chandy-lamport": ("pay",),
+    "crdt": ("period",),
+    "abd": ("give_up",),
+    "dynamo": ("give_up", "compare"),
+    "view-service": ("ping_interval",),
+    "primary-backup": ("ping_interval", "resend"),
+    "chain-master": ("ping_interval",),
+    "chain-replication": ("ping_interval", "resend"),
+    "web-database": ("search",),
+    "ring-all-reduce": ("compute",),
+    "training-worker": ("heartbeat", "compute", "save"),
+    "training-scheduler": ("heartbeat_timeout", "collective_timeout", "restart"),
+}
+# The durations and counts that only delay a protocol's reaction. If they grow, the schedule must
+# grow too, but the links and the timers above need not. Nothing may be listed for a search that
+# demands strong accuracy under brief faults, because those faults would grow as well.
+_WAITS = {
+    "ping-ack": ("retries",),
+    "three-phase-commit": ("vote_timeout", "resend"),
+    "view-service": ("dead_pings",),
+    "chain-master": ("dead_pings",),
 }
 _SYSTEM = ("parameters", "node_parameters", "link", "disk")
 _DESCRIPTION = ("name", "title", "text")
@@ -40,12 +85,18 @@ class TimeFactors(NamedTuple):
 
 
 def time_factors(raw: Raw, bundled: str, defaults: Iterable[ClassDefault]) -> TimeFactors:
-    """Compare a class's timers with those in the ``parameters`` of a bundled scenario."""
-    timers = _TIMERS.get(bundled, ())
-    own = {default.key: default.value for default in defaults if default.value is not None}
-    ratios = {
-        timer: _ratios(own[timer], raw["parameters"][timer]) for timer in timers if timer in own
-    }
+    """Compare a class's timers and waits with those of a bundled scenario."""
+    own = [default for default in defaults if default.value is not None]
+    factors = _pace_factors(_TIMERS.get(bundled, ()), raw, bundled, own)
+    waits = [default for default in own if default.key in _WAITS.get(bundled, ())]
+    ratios = [ratio for wait in waits for ratio in _ratios(raw, bundled, wait)]
+    return factors._replace(schedule=max([factors.schedule, *ratios]))
+
+
+def _pace_factors(
+    timers: tuple[str, ...], raw: Raw, bundled: str, own: list[ClassDefault]
+) -> TimeFactors:
+    ratios = {one.key: _ratios(raw, bundled, one) for one in own if one.key in timers}
     all_ratios = [ratio for of_timer in ratios.values() for ratio in of_timer]
     if not all_ratios or min(all_ratios) <= 0:  # the loader reports an invalid timer
         return TimeFactors(Fraction(1), Fraction(1))
@@ -57,11 +108,37 @@ def time_factors(raw: Raw, bundled: str, defaults: Iterable[ClassDefault]) -> Ti
     return TimeFactors(factor, factor)
 
 
-def _ratios(own_us: Any, written: Any) -> list[Fraction]:
-    """Divide a duration, or both ends of a range, by what the scenario writes."""
-    if isinstance(written, list):
-        return [ratio for pair in zip(own_us, written, strict=True) for ratio in _ratios(*pair)]
-    return [Fraction(own_us) / parse_duration(written)]
+def _ratios(raw: Raw, bundled: str, default: ClassDefault) -> list[Fraction]:
+    """Divide both ends of a class's default by those of the scenario's value."""
+    cls = resolve(bundled).cls
+    written = (raw["parameters"].get(key) for key in spellings(cls, default.key))
+    ours = next(filter(None, written), None) or spec_of(cls).params[default.name]
+    pairs = zip(_ends(default.value), _ends(ours), strict=True)
+    return [Fraction(own) / our for own, our in pairs]
+
+
+def _ends(value: Any) -> list[int]:
+    """Return the two ends of a range of durations. A single duration or count is both."""
+    if isinstance(value, str):
+        value = value.split("..")
+    ends = value if isinstance(value, list | tuple) else [value]
+    return [parse_duration(end) if isinstance(end, str) else end for end in (ends[0], ends[-1])]
+
+
+def with_duration_defaults(raw: Raw) -> Raw:
+    """Write out the default durations of a bundled scenario, so that they are scaled too."""
+    parameters = dict(raw["parameters"])
+    for kind in parse_kinds(raw["protocol"]):
+        cls = kind.protocol.cls
+        for name, value in spec_of(cls).params.items():
+            # A derived default follows another duration by itself.
+            if not name.endswith("_us") or not value or is_default(value):
+                continue
+            keys = spellings(cls, written_name(name))
+            if parameters.keys().isdisjoint(keys):
+                ends = dict.fromkeys(map(format_duration, _ends(value)))
+                parameters[keys[0]] = "..".join(ends)
+    return {**raw, "parameters": parameters}
 
 
 def with_scaled_times(raw: Raw, factors: TimeFactors) -> Raw:

@@ -13,6 +13,7 @@ from typing import Any
 from splitbrain._runtime.text import join_with_and
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.class_under_test import under_test
+from splitbrain.scenarios.process.parameters import spellings
 from splitbrain.scenarios.runs.family_notes import (
     Family,
     family_note,
@@ -95,8 +96,10 @@ def fitting_notes(scenario: Scenario, violated: Iterable[str] = ()) -> Iterator[
         yield from _replaced_default_notes(scenario)
     if fitting is None or not fitting.defaults:
         return
-    name = scenario.right.classes[0].__name__
-    note = f"every seed keeps {name}'s own {join_with_and(list(fitting.defaults))}"
+    classes = scenario.right.classes
+    cls = next((one for one in classes if under_test(one).is_subclass), classes[0])
+    keys = [spellings(cls, key)[0] for key in fitting.defaults]
+    note = f"every seed keeps {cls.__name__}'s own {join_with_and(keys)}"
     if fitting.time_factor != 1:
         factor = round(fitting.time_factor, 3 if fitting.time_factor < 1 else 1)
         note += f", so the time bounds and the duration are multiplied by {factor:g}"

@@ -9,10 +9,17 @@ from splitbrain.scenarios.runs.family_notes import Family
 
 
 class Search(NamedTuple):
-    """A scenario in ``hunts/``, and the protocol's kind of node there, if it has several."""
+    """The scenario that the subclasses of one protocol stand for.
+
+    Attributes:
+        scenario: Its name in ``hunts/``.
+        node_kind: The protocol's kind of node there, if the scenario has several.
+        is_core: Whether the protocol is a core protocol. The others have weaker checks.
+    """
 
     scenario: str
     node_kind: str = ""
+    is_core: bool = False
 
     @property
     def protocol_path(self) -> str:
@@ -21,10 +28,10 @@ class Search(NamedTuple):
 
 
 SEARCHES: Mapping[str, Search] = {
-    "heartbeat": Search("fuzz-heartbeat"),
-    "rumor": Search("fuzz-rumor"),
-    "raft": Search("fuzz-raft"),
-    "two-phase-commit": Search("fuzz-two-phase-commit"),
+    "heartbeat": Search("fuzz-heartbeat", is_core=True),
+    "rumor": Search("fuzz-rumor", is_core=True),
+    "raft": Search("fuzz-raft", is_core=True),
+    "two-phase-commit": Search("fuzz-two-phase-commit", is_core=True),
     # Failure detection, membership and dissemination
     "ping-ack": Search("fuzz-ping-ack"),
     "gossip-heartbeat": Search("fuzz-gossip-heartbeat"),

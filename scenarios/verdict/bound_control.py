@@ -15,6 +15,7 @@ from typing import Self
 
 from splitbrain.scenarios.checks import recovers, tolerance
 from splitbrain.scenarios.checks.check_names import CheckName
+from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.runs.fitting_record import FAIR_BOUND, fitting_of
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.verdict.bundled_control import as_bundled, run_controls
@@ -39,7 +40,8 @@ class BoundControl(Experiment):
     def owed_by(cls, run: RunResult) -> Self | None:
         """Return the control if a subclass has missed a bound that we have set."""
         fitting = fitting_of(run.scenario)
-        if fitting is None or run.error is not None or not run.scenario.has_changed_class:
+        has_control = any(under_test(cls).is_changed for cls in run.scenario.kinds.classes)
+        if fitting is None or run.error is not None or not has_control:
             return None
         has_own_control = (recovers.NAME,) if tolerance.has_control(run.scenario) else ()
         exempt = (*fitting.own_checks, *has_own_control)
