@@ -145,6 +145,8 @@ def all_is_added(state: Any) -> str | None:
     else:
         return None
     for node, one in members.items():
+        if one.data is None:
+            return f"{node} has no data, although it has started"
         has = one.data if one.kind == "counter" else len(one.data.letters)
         if expected := describe_sum_mismatch(has, amounts):
             return f"{node} has {has}, where {expected}"

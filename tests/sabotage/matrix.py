@@ -58,8 +58,7 @@ def load(name, scenario_name, defect):
     path = path_of(row.protocol, defect)
     if not scenario.is_bundled:
         return sb.load({**scenario.keys, "protocol": path})
-    key = f"protocol.{row.node_kind}" if row.node_kind else "protocol"
-    return sb.load(scenario.base or scenario.name, **{**scenario.keys, key: path})
+    return sb.load(scenario.base or scenario.name, **{**scenario.keys, row.protocol_path: path})
 
 
 def run(name, scenario_name, seed, defect):

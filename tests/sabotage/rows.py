@@ -2,6 +2,8 @@
 
 from typing import Any, NamedTuple
 
+from splitbrain.scenarios.searches.table import SEARCHES
+
 
 class Scenario(NamedTuple):
     """A scenario and its seeds.
@@ -18,11 +20,19 @@ class Scenario(NamedTuple):
 
 
 class Row(NamedTuple):
-    """A protocol, its scenarios in the order in which we try them, and its kind of node if any."""
+    """A protocol, and its scenarios in the order in which we try them."""
 
     protocol: str
     scenarios: tuple[Scenario, ...]
-    node_kind: str = ""
+
+    @property
+    def protocol_path(self):
+        return SEARCHES[self.protocol].protocol_path if self.protocol in SEARCHES else "protocol"
+
+
+def search(protocol, seeds=8):
+    """Return the scenario that a subclass of the protocol stands for."""
+    return Scenario(SEARCHES[protocol].scenario, range(1, seeds + 1))
 
 
 def file(name, **keys):
@@ -96,11 +106,11 @@ _RAFT = (
         checks=["linearizable"],
         duration="3500ms",
     )._replace(seeds=range(1, 6)),
-    Scenario("fuzz-raft", range(1, 21)),
+    search("raft", 20),
 )
 
 CORE_ROWS = {
-    "heartbeat": Row("heartbeat", (*first_files(*_SLOW), Scenario("fuzz-heartbeat"))),
+    "heartbeat": Row("heartbeat", (*first_files(*_SLOW), search("heartbeat", 5))),
     "phi-accrual": Row(
         "heartbeat",
         (
@@ -108,17 +118,13 @@ CORE_ROWS = {
             Scenario("fuzz-phi-accrual", range(1, 21)),
         ),
     ),
-    "gossip": Row("rumor", (*first_files(*_SLOW), Scenario("fuzz-rumor", range(1, 21)))),
+    "gossip": Row("rumor", (*first_files(*_SLOW), search("rumor", 20))),
     "raft": Row("raft", _RAFT),
     "two-phase-commit": Row(
         "two-phase-commit",
-        (*first_files(*_fast("n2", "n3")), Scenario("fuzz-two-phase-commit", range(1, 11))),
+        (*first_files(*_fast("n2", "n3")), search("two-phase-commit", 10)),
     ),
 }
-
-
-def hunt(name, seeds=8):
-    return Scenario(name, range(1, seeds + 1))
 
 
 def examples(*names):
@@ -152,73 +158,51 @@ _LEADER_DIES_IN_POWER_CUT = Scenario(
     },
     is_bundled=False,
 )
-_OTHER_PROTOCOLS = {
-    "ping-ack": [hunt("fuzz-ping-ack")],
-    "gossip-heartbeat": [hunt("fuzz-gossip-heartbeat")],
-    "anti-entropy": [hunt("fuzz-anti-entropy", 20)],
-    "three-phase-commit": [hunt("hunt-three-phase")],
-    "paxos-commit": [hunt("hunt-paxos-commit")],
-    "paxos": [hunt("hunt-ballots")],
-    "multi-paxos": [hunt("fuzz-multi-paxos"), _LEADER_DIES_IN_POWER_CUT],
-    "pbft": [hunt("hunt-pbft"), power_cuts("hunt-pbft", 450)],
-    "ben-or": [hunt("hunt-coins", 40), power_cuts("hunt-coins", 30)],
-    "bully": [hunt("hunt-victors"), *examples("bully-victor-crashes")],
-    "chang-roberts": [hunt("hunt-ring")],
-    "omega": [hunt("hunt-omega"), *examples("omega-pauses")],
-    "swim": [hunt("fuzz-swim", 12)],
-    "lifeguard": [hunt("fuzz-lifeguard", 13)],
-    "flooding": [hunt("hunt-flooding"), power_cuts("hunt-flooding", 600)],
-    "fifo-broadcast": [hunt("hunt-fifo-broadcast"), *examples("fifo-broadcast")],
-    "causal-broadcast": [hunt("hunt-causal-broadcast"), *examples("question-and-answer")],
-    "total-order-broadcast": [
-        hunt("hunt-total-order-broadcast"),
-        *examples("total-order-broadcast"),
-    ],
+# Outside the core, a row is the protocol's search, with more seeds than usual if it is listed here.
+_SEEDS = {"anti-entropy": 20, "ben-or": 40, "swim": 12, "lifeguard": 13}
+# The scenarios that are tried after the search.
+_FURTHER_SCENARIOS = {
+    "multi-paxos": [_LEADER_DIES_IN_POWER_CUT],
+    "pbft": [power_cuts("hunt-pbft", 450)],
+    "ben-or": [power_cuts("hunt-coins", 30)],
+    "bully": examples("bully-victor-crashes"),
+    "omega": examples("omega-pauses"),
+    "flooding": [power_cuts("hunt-flooding", 600)],
+    "fifo-broadcast": examples("fifo-broadcast"),
+    "causal-broadcast": examples("question-and-answer"),
+    "total-order-broadcast": examples("total-order-broadcast"),
     "crdt": [
-        hunt("hunt-set-news"),
         *examples("crdts", "cart-partition", "counter-partition"),
         without_refusals("hunt-set-news"),
         without_refusals("cart-partition"),
     ],
     "crdt-operations": [
-        hunt("hunt-shared-text"),
         *examples("shared-text-partition"),
         without_refusals("hunt-shared-text"),
         without_refusals("shared-text-partition"),
     ],
-    "clocks": [hunt("hunt-clocks"), *examples("clocks")],
-    "ring-all-reduce": [hunt("hunt-all-reduce"), *examples("all-reduce-straggler")],
-    "training-cluster": examples("training-cluster"),
-    "ricart-agrawala": [hunt("hunt-late-replies")],
-    "chandy-lamport": [hunt("hunt-bank-snapshots"), *examples("snapshots")],
-    "abd": [hunt("hunt-abd"), *examples("abd-rolling-restarts")],
+    "clocks": examples("clocks"),
+    "ring-all-reduce": examples("all-reduce-straggler"),
+    "chandy-lamport": examples("snapshots"),
+    "abd": examples("abd-rolling-restarts"),
     "dynamo": [
-        hunt("hunt-quorums"),
-        hunt("hunt-deletes", 3),
+        Scenario("hunt-deletes", range(1, 4)),
         *examples("merkle-trees", "dynamo-handoff"),
         power_cuts("hunt-quorums", 600),
     ],
-    "local-reads": [hunt("hunt-local-reads"), *examples("local-reads")],
-    "single-copy": [hunt("hunt-single-copy")],
+    "local-reads": examples("local-reads"),
+    "chain-master": examples("chain-replication"),
+    "chain-replication": examples("chain-replication"),
 }
-_VIEWS, _CHAIN = (hunt("hunt-views"),), (hunt("hunt-chain"), *examples("chain-replication"))
-_CACHES, _TRAINING = (hunt("hunt-caches"),), (hunt("hunt-training-hangs"),)
-_PARTS_OF_SYSTEMS = (
-    Row("view-service", _VIEWS, "view_service"),
-    Row("primary-backup", _VIEWS, "server"),
-    Row("chain-master", _CHAIN, "master"),
-    Row("chain-replication", _CHAIN, "server"),
-    Row("web-server", _CACHES, "web"),
-    Row("web-cache", _CACHES, "cache"),
-    Row("web-database", _CACHES, "database"),
-    Row("training-scheduler", _TRAINING, "scheduler"),
-    Row("training-worker", _TRAINING, "worker"),
-)
 
 ROWS = {
     **CORE_ROWS,
-    **{name: Row(name, tuple(scenarios)) for name, scenarios in _OTHER_PROTOCOLS.items()},
-    **{row.protocol: row for row in _PARTS_OF_SYSTEMS},
+    **{
+        name: Row(name, (search(name, _SEEDS.get(name, 8)), *_FURTHER_SCENARIOS.get(name, ())))
+        for name, one in SEARCHES.items()
+        if not one.is_core
+    },
+    "training-cluster": Row("training-cluster", tuple(examples("training-cluster"))),  # no search
 }
 
 _DRIFTING_CLOCKS = {"n1": {"ppm": 200}, "n2": {"ppm": -150}, "n3": {"ppm": 50}, "n4": {"ppm": -20}}

@@ -81,8 +81,6 @@ unexercised:
     forget clock, zombie one, zombie all: The protocol assumes that no node crashes.
   flooding:
     zombie one: No node that restarts takes another step and is up at the end.
-  crdt-operations:
-    drop Add, fake Add, mute Add, refuse Add: The row has only texts, and no counter.
   chain-replication:
     forget set_back_us: No server restarts after its clock was set back.
   web-server:
