@@ -34,6 +34,7 @@ from splitbrain.search.campaign.scenario_edits import predicate_digests
 from splitbrain.search.campaign.tally import MAX_LISTED_SEEDS as MAX_LISTED_SEEDS
 from splitbrain.search.campaign.tally import Tally
 from splitbrain.search.campaign.unvaried import unvaried_note, unvaried_settings
+from splitbrain.search.campaign.weaker_checks import weaker_check_notes
 from splitbrain.sim.check.stats import mean, percentiles, student_interval, wilson_interval
 
 if TYPE_CHECKING:
@@ -89,7 +90,10 @@ def summarise(
         **_coverage_conditions(totals),
         "coverage": _coverage(campaign.declared, totals),
     }
-    notes = [*unchecked_log_notes(campaign.scenario)] if summary["verdict"] == "ok" else []
+    notes: list[str] = []
+    if summary["verdict"] == "ok":
+        notes += unchecked_log_notes(campaign.scenario)
+        notes += weaker_check_notes(campaign.scenario)
     examples = (kind["first"] for kind in totals.failures.values())
     violations = (
         (one["check"], one["rule"])
