@@ -104,16 +104,13 @@ unexercised:
 blind:
   three-phase-commit:
     ignore Ack: The decision is resent for ever. Only two-phase commit has a check for that.
-    ignore PreCommit, ignore StateRequest: Harm needs a sequence of crashes that these seeds lack.
   pbft:
     ? forget view, forget role, forget opening, forget orders, forget prepares, forget commits,
-      forget committed, forget numbered, forget time_us, forget sessions
+      forget committed, forget numbered, forget time_us
     : In these seeds, the other replicas or a view change restore what was lost.
   ben-or:
     forget value, forget proposed, forget last_round: >-
       Harm needs a restart at a point of a round that these seeds miss.
-  bully:
-    ignore Answer: Several nodes elect themselves for a while, and the checks are only eventual.
   omega:
     forget generation: A restarted node stays suspected for a while, which the bound allows.
   swim:
@@ -137,9 +134,6 @@ blind:
     stall late: The run ends within the bound of the last collective.
   training-cluster:
     stall late: The goodput stays above its limit.
-  chandy-lamport:
-    blank Balance, fake Balance, blank Pay, fake Pay, blank Snapshot: No check compares the answers.
-    refuse Balance, refuse Pay: Only `auto` and `fuzz-*` demand that each type is served.
   abd:
     forget written, forget boots, coldboot all: >-
       Harm needs a late copy of a message from before the restart, which these seeds lack.
@@ -147,8 +141,6 @@ blind:
     forget hints: Anti-entropy and read repair hide the loss in these seeds.
     forget written, forget boots, forget latest_us, coldboot all: >-
       Harm needs a late copy of a message or a clock that is set back, which these seeds lack.
-  local-reads:
-    ignore Ordered, ignore Update: Its consistency models are safety properties, and allow stale reads.
   single-copy:
     forget written: Harm needs a late copy of a write from before the restart, which these seeds lack.
   view-service:
