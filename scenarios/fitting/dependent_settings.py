@@ -110,7 +110,8 @@ def _with_own_machine(raw: Raw, default: ClassDefault) -> Raw:
     # Without a `machine`, the traffic takes its commands from the servers' own.
     of_bundled = ("machine", "keys", "mix")
     raw = with_overrides(raw, {f"traffic.{key}": None for key in of_bundled})
-    traffic = {key: value for key, value in raw["traffic"].items() if key not in of_bundled}
+    dropped = (*of_bundled, "also")  # which lists calls with our commands
+    traffic = {key: value for key, value in raw["traffic"].items() if key not in dropped}
     return {**raw, "traffic": traffic}
 
 

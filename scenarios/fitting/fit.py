@@ -23,12 +23,15 @@ from splitbrain.scenarios.reading.overrides import with_overrides
 from splitbrain.scenarios.reading.setting_paths import Raw, check_id, resolve_path
 from splitbrain.scenarios.releases import release_in
 from splitbrain.scenarios.runs.fitting_record import FITTED, Fitting
-from splitbrain.scenarios.searches.table import SEARCHES
 from splitbrain.sim.validation import FieldError, Path
 
 
-def with_fitted_overrides(raw: Raw, tested: ClassUnderTest, changes: Mapping[str, Any]) -> Raw:
+def with_fitted_overrides(
+    raw: Raw, tested: ClassUnderTest, changes: Mapping[str, Any], *, is_core: bool
+) -> Raw:
     """Fit the data of a search to the subclass that the overrides name, and apply them.
+
+    ``is_core`` says whether the subclass extends a core protocol.
 
     Raises:
         ScenarioError: If the path of an override is invalid.
@@ -46,7 +49,7 @@ def with_fitted_overrides(raw: Raw, tested: ClassUnderTest, changes: Mapping[str
 
     bundled = tested.family
     raw = {"parameters": {}, "draw": {}, **raw}
-    if not SEARCHES[bundled].is_core:
+    if not is_core:
         if release_in(changes).fits_searches_outside_core:
             raw = with_duration_defaults(raw)
         else:

@@ -13,7 +13,7 @@ from splitbrain.scenarios.process.registry import resolve
 from splitbrain.scenarios.reading.overrides import with_overrides
 from splitbrain.scenarios.reading.setting_paths import Raw
 from splitbrain.scenarios.releases import release_in
-from splitbrain.scenarios.searches.table import CORE_PORTABLE_FILES, OTHER_PORTABLE_FILES
+from splitbrain.scenarios.searches.table import CORE_PORTABLE_FILES, OTHER_PORTABLE_FILES, SEARCHES
 from splitbrain.sim.validation import FieldError
 
 
@@ -24,7 +24,7 @@ def fitted_data(raw: Raw, changes: Mapping[str, Any]) -> Raw:
         return with_overrides(raw, changes)
     from splitbrain.scenarios.fitting.fit import with_fitted_overrides  # it imports detectors
 
-    return with_fitted_overrides(raw, tested, changes)
+    return with_fitted_overrides(raw, tested, changes, is_core=SEARCHES[tested.family].is_core)
 
 
 def _subclass_in(raw: Raw, changes: Mapping[str, Any]) -> ClassUnderTest | None:

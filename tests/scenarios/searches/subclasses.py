@@ -10,11 +10,12 @@ from splitbrain.protocols.commit.three_phase import ThreePhaseCommit
 from splitbrain.protocols.consensus.ben_or import BenOr
 from splitbrain.protocols.consensus.multi_paxos import MultiPaxos
 from splitbrain.protocols.consensus.paxos import PaxosServer, Prepared
+from splitbrain.protocols.consensus.pbft.replica import Pbft
 from splitbrain.protocols.detectors.gossip_heartbeat import GossipHeartbeat
 from splitbrain.protocols.detectors.ping_ack import PingAck
 from splitbrain.protocols.detectors.timeouts import FixedTimeout
 from splitbrain.protocols.election.leading import Role
-from splitbrain.protocols.machines import is_read_only
+from splitbrain.protocols.machines import MACHINES, is_read_only
 from splitbrain.protocols.primary_backup.server import PrimaryBackup
 from splitbrain.protocols.primary_backup.view_service import ViewService
 from splitbrain.protocols.replication.commutative import Commutative
@@ -116,6 +117,10 @@ class SlowPaxos(PaxosServer):
 class SlowThreePhase(ThreePhaseCommit):
     answer_timeout_us = SECOND
     inquire_us = 5 * SECOND
+
+
+class PbftBank(Pbft):
+    initial = MACHINES["bank"]()
 
 
 class TolerantBenOr(BenOr):

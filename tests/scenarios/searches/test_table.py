@@ -84,6 +84,12 @@ def test_multi_paxos_gets_clusters_in_which_its_quorums_intersect():
     assert {len(scenario.for_seed(seed).nodes) for seed in range(1, 5)} == {2, 3}
 
 
+def test_clients_send_the_commands_of_the_machine_of_the_class():
+    run = sb.run(sb.load(own.PbftBank), 1, trace=False)
+    assert run.verdict == "ok"
+    assert "bank" in dict(run.checks)["linearizable"].why
+
+
 def test_other_kinds_of_node_get_a_default_that_they_share():
     scenario = sb.load(own.SlowPrimaryBackup)
     assert scenario.for_seed(1).maker()("vs").ping_interval_us == sb.SECOND
