@@ -132,6 +132,18 @@ def command(
     Your process class, given as module:Class, needs no scenario. A subclass stands for the search
     of its bundled protocol: changes:MyRaft means fuzz-raft --set protocol=changes:MyRaft. A class
     written from scratch is tested as a store, a failure detector, gossip or atomic commit.
+
+    With `nemesis: auto`, each seed gets faults of its own. By default, seeds 1 to 1,000 run, or 1
+    to 20 with real servers. The lowest failing seed is explained as soon as it is known (on stderr
+    with --json), and the campaign goes on. The final report also explains the most frequent kind of
+    failure, if that is another. With --verbose, it explains up to three kinds, and adds the
+    metrics, the coverage and what was assumed.
+
+    In the campaign's folder, seeds.jsonl has one line per seed and summary.json the totals. Ctrl-C
+    keeps the completed seeds, and --resume continues.
+
+    Exits with 0 if all checks hold for all seeds, 1 if one is violated, 4 if one is inconclusive
+    or the nemesis never took effect, 3 if a run raised an error.
     """
     from splitbrain._api.campaign_steps import open_campaign
     from splitbrain.cli.early_report import EarlyReport

@@ -64,8 +64,11 @@ def summarise(
         has_lasting_crash |= row.get("has_lasting_crash", False)
     control = tally.run_control(campaign.scenario) if with_control else {}
     auto = campaign.auto_nemesis  # it describes the scenario before a seed draws its settings
-    if auto and (has_drawn_crash_stop or has_lasting_crash):
+    if auto and has_drawn_crash_stop:
         auto.pop("no_permanent_crash", None)
+    elif auto and has_lasting_crash:
+        if "no_permanent_crash" in auto:  # programs that read the key still find it
+            auto["no_permanent_crash"] = False
     elif auto and needs_lasting_crash(campaign.scenario):
         auto["no_permanent_crash"] = True
     done, counts = totals.seeds, tally.verdicts
