@@ -53,6 +53,7 @@ from splitbrain.scenarios.reading.yaml import (
 )
 from splitbrain.scenarios.reading.yaml_events import UnreadableError
 from splitbrain.scenarios.releases import KEY, release_in
+from splitbrain.scenarios.runs.fitting_record import follows_pilot
 from splitbrain.scenarios.searches.class_fitting import (
     fitted_data,
     is_auto_from_scratch,
@@ -258,10 +259,7 @@ def scenario_of(
     if not changes:
         return wanted if isinstance(wanted, Scenario) else load(wanted)
     if isinstance(wanted, Scenario):
-        origin = wanted.origin
-        if origin and origin.raw == wanted.raw and (KEY in changes or not origin.changes):
-            return _load_search(origin.name, {**origin.changes, **changes}, prefers_portable)
-        return from_value(with_overrides(wanted.written, changes), wanted.source)
+        return _with_more_changes(wanted, changes)
     if is_search(wanted):
         return _warn_of_likely_mistakes(_load_search(wanted, changes, prefers_portable))
     # An override of a graph's options must apply before the graph's file is replaced by its data.
@@ -272,6 +270,19 @@ def scenario_of(
         raw["topology"] = {"graph": topology}
     path = find(wanted)
     return _warn_of_likely_mistakes(from_value(with_overrides(raw, changes), path))
+
+
+def _with_more_changes(scenario: Scenario, changes: Mapping[str, Any]) -> Scenario:
+    """Apply overrides to a loaded scenario. A search is built again, if they affect how."""
+    origin = scenario.origin
+    if origin is None or origin.raw != scenario.raw:
+        return from_value(with_overrides(scenario.written, changes), scenario.source)
+    earlier = {path: value for path, value in origin.changes.items() if path not in changes}
+    is_portable = follows_pilot(scenario.raw)
+    if KEY in changes or is_portable or not origin.changes:
+        return _load_search(origin.name, {**earlier, **changes}, is_portable)
+    changed = from_value(with_overrides(scenario.written, changes), scenario.source)
+    return _with_origin(changed, origin.name, {**earlier, **changes})
 
 
 def _load_search(name: str | Path, changes: Mapping[str, Any], prefers_portable: bool) -> Scenario:

@@ -15,6 +15,7 @@ from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.checks.suitable import suitable_checks
 from splitbrain.scenarios.model import AUTO
 from splitbrain.scenarios.process.class_loading import is_bundled_protocol
+from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
 from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.process.plugins import installed_plugins
@@ -71,7 +72,7 @@ class CheckHints:
         if any(plugin.name == name for plugin in installed_plugins()):
             return CHECKS.unknown(name, self._suitable, CHECKS.what)  # it is in the wrong group
         if name == AUTO:
-            return FieldError(name, self.allowed, hint=self._why_auto_is_refused)
+            return FieldError(name, self.allowed, hint=self.why_auto_is_refused)
         meant = self._suggestion(str(name), with_bound_key(given or {}))
         hints = [meant] if meant else []
         if self._auto_hint:
@@ -93,7 +94,7 @@ class CheckHints:
             error = self.unknown_check_error(value)
             return FieldError(value, f"a list, each item {error.allowed}", hint=error.hint)
         allowed = f"a list, each item {self.allowed}"
-        return FieldError(value, allowed, hint=self._why_auto_is_refused)
+        return FieldError(value, allowed, hint=self.why_auto_is_refused)
 
     def cannot_apply(self, name: object) -> bool:
         """Return whether a bundled check is known to reach no verdict on the protocol."""
@@ -136,7 +137,8 @@ class CheckHints:
         return all(map(is_bundled_protocol, self.kinds.classes))
 
     @property
-    def _why_auto_is_refused(self) -> str:
+    def why_auto_is_refused(self) -> str:
+        """The hint for ``auto`` where it cannot stand, with the checks to list instead."""
         if profile_of_kinds(self.kinds):
             return (
                 "auto takes no options, so write `checks: auto`; to change one of its checks, list "
@@ -144,6 +146,11 @@ class CheckHints:
             )
         names = ", ".join(core.name for core in CORE_PROTOCOLS)
         why = f"auto knows the guarantees of the core protocols only ({names}), so list the checks"
+        if not any(under_test(cls).family for cls in self.kinds.classes):
+            why = (
+                "auto knows a protocol of your own only if a pilot shows it to be a store, a "
+                "failure detector, gossip or atomic commit, so list the checks"
+            )
         usual = [name for name in _USUAL_CHECKS if name in self._specific]
         if not usual or self._is_bundled:  # a bundled protocol's scenarios show what it promises
             return why

@@ -9,21 +9,25 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import replace
+from functools import partial
 from typing import Any, NamedTuple
 
 from splitbrain.scenarios.checks.activity_advice import describe_missing_activity
 from splitbrain.scenarios.checks.checker_inputs import down_times, stable_from
 from splitbrain.scenarios.checks.histories import operations_of
 from splitbrain.scenarios.checks.unanswered_calls import received_calls, usual_wait_us
+from splitbrain.scenarios.runs.family_notes import with_advice
+from splitbrain.scenarios.runs.fitting_record import fitting_of
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.traffic.spec import Traffic
 from splitbrain.sim.check.availability import discount_client_pauses
 from splitbrain.sim.check.liveness import check_bounded_progress
-from splitbrain.sim.check.result import Result, Unknown
+from splitbrain.sim.check.result import Result, Unknown, Violated
 from splitbrain.sim.cluster import OperationRecord
 from splitbrain.sim.units import format_duration
 
 NAME = "progress"
+_MAY_FAIL = "If a request may fail by design, pass `--set checks.progress.may_fail=true`"
 
 
 class _Selection(NamedTuple):
@@ -78,15 +82,19 @@ def suspicious_deadlines(run: RunResult) -> dict[int, int]:
 def check_progress(run: RunResult, p: Mapping[str, Any]) -> Result:
     """Check that operations succeed within the bound after the last fault, or after ``from``."""
     stable_us, records, earlier = _select(run, p)
-    found = check_bounded_progress(
+    check = partial(
+        check_bounded_progress,
         records,
         stable_us=stable_us,
         bound_us=p["bound_us"],
         end_us=run.end_us,
         earlier=earlier,
         retry_us=_retry_intervals(run),
-        may_fail=p.get("may_fail", False),
     )
+    found = check(may_fail=p.get("may_fail", False))
+    is_failure = isinstance(found, Violated) and not isinstance(check(may_fail=True), Violated)
+    if isinstance(found, Violated) and is_failure and _serves_each_command(run):
+        return with_advice(found, _MAY_FAIL)
     if not isinstance(found, Unknown):
         return found
     due_us = stable_us + p["bound_us"]
@@ -98,6 +106,12 @@ def check_progress(run: RunResult, p: Mapping[str, Any]) -> Result:
     if type(traffic) is Traffic and traffic.until_us and run.startup_us + traffic.until_us < due_us:
         why += f" (`traffic.until: {format_duration(due_us - run.startup_us)}`)"
     return replace(found, why=why, due_us=due_us)
+
+
+def _serves_each_command(run: RunResult) -> bool:
+    """Return whether this is the search of a store, and each command worked in its pilot."""
+    fitting = fitting_of(run.scenario)
+    return fitting is not None and fitting.family is not None and not fitting.unserved
 
 
 def _retry_intervals(run: RunResult) -> dict[str, int]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import fields, replace
+from dataclasses import fields, is_dataclass, replace
 from typing import TYPE_CHECKING
 
 from splitbrain.protocols.contract import field_of, kind_of
@@ -16,6 +16,8 @@ from splitbrain.scenarios.checks.checker_inputs import (
 )
 from splitbrain.scenarios.checks.deadlines import awaited_faults
 from splitbrain.scenarios.checks.definition import Parameters
+from splitbrain.scenarios.runs.family_notes import Family, with_advice
+from splitbrain.scenarios.runs.fitting_record import fitting_of
 from splitbrain.sim.check import gossip
 from splitbrain.sim.check.evidence import Evidence, to_trace_form
 from splitbrain.sim.check.result import Discarded, Result, Violated
@@ -48,8 +50,7 @@ def check_delivery(run: RunResult, p: Parameters) -> Result | dict[str, Result]:
         if _died_with_its_holders(run, informed, p["bound_us"], downs, stable_us):
             continue
         published_us, source = min(informed, key=lambda arrival: arrival[0])
-        # Until the faults are over, a source that is down may still return.
-        is_orphan = not run.cluster.nodes[source].up and stable_us < run.end_us
+        is_orphan = any(crash_us >= published_us for crash_us, _ in downs.get(source, ()))
         if is_orphan and p.get("may_lose") == SOURCE_DOWN:
             continue
         result = gossip.check_eventual_delivery(
@@ -63,9 +64,7 @@ def check_delivery(run: RunResult, p: Parameters) -> Result | dict[str, Result]:
         if isinstance(result, Violated):
             result = _with_publication(result, run, rumor)
             if is_orphan and not is_bundled(run.scenario):
-                advice = _orphan_advice(source)
-                detail = result.detail and f"{result.detail}. {advice}"
-                result = replace(result, why=f"{result.why}. {advice}", detail=detail)
+                result = with_advice(result, _orphan_advice(source))
         results[rumor] = result
     unlearned = unlearned_publications(run, arrivals)
     for publication in unlearned:
@@ -90,7 +89,7 @@ def check_delivery(run: RunResult, p: Parameters) -> Result | dict[str, Result]:
 
 def _orphan_advice(source: str) -> str:
     return (
-        f"Its source {source} stays down. If delivery depends on the source by design, pass "
+        f"Its source {source} crashed. If delivery depends on the source by design, pass "
         f"`--set checks.delivered-to-all.may_lose={SOURCE_DOWN}`"
     )
 
@@ -127,18 +126,33 @@ def _calm_from_us(run: RunResult, from_us: int, bound_us: int) -> int:
 
 
 def _rumor_of(publication: OperationRecord) -> str:
-    return str(field_of(publication.call, "rumor"))
+    """Return the rumor of ``Publish``, or the first argument of an operation in its place."""
+    call = publication.call
+    if kind_of(call) == "Publish" and field_of(call, "rumor") is not None:
+        return str(field_of(call, "rumor"))
+    arguments = fields(call) if is_dataclass(call) else ()
+    return next((str(getattr(call, one.name)) for one in arguments), "")
+
+
+def _publications(run: RunResult, learned: Collection[str]) -> list[OperationRecord]:
+    """Return the calls of ``Publish``. A search may call another operation in its place."""
+    fitting = fitting_of(run.scenario)
+    others = set()
+    if fitting is not None and fitting.family is Family.GOSSIP:
+        others = {type(record.call) for record in run.history if _rumor_of(record) in learned}
+    return [
+        record
+        for record in run.history
+        if type(record.call) in others
+        or (kind_of(record.call) == "Publish" and field_of(record.call, "rumor") is not None)
+    ]
 
 
 def unlearned_publications(run: RunResult, learned: Collection[str]) -> list[OperationRecord]:
     """Return the successful calls of ``Publish`` whose rumor no node has learned."""
     from splitbrain.protocols.dissemination.rumor import RumorMongering
 
-    publications = [
-        record
-        for record in run.history
-        if kind_of(record.call) == "Publish" and field_of(record.call, "rumor") is not None
-    ]
+    publications = _publications(run, learned)
     # A user's `Learned` may identify a rumor in another way than `Publish`, such as by a number.
     published = set(map(_rumor_of, publications))
     if not published.issuperset(learned):
@@ -181,7 +195,7 @@ def _check_unlearned(run: RunResult, publication: OperationRecord, bound_us: int
     )
     if not isinstance(result, Violated):
         return result
-    rumor = field_of(publication.call, "rumor")
+    rumor = field_of(publication.call, "rumor", _rumor_of(publication))
     why = (
         f"{publication.node} acknowledged the rumor {rumor!r} at "
         f"{format_duration(acknowledged_us)}, but no node ever learned it"

@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator
+from dataclasses import replace
 from enum import StrEnum
 
 from splitbrain._runtime import shell
 from splitbrain._runtime.text import join_with_and, join_with_or
+from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.model import CheckSpec, Scenario, split_entry
+from splitbrain.sim.check.result import Violated
 from splitbrain.sim.validation import format_flow
 
 
@@ -34,7 +37,6 @@ _NOUNS = {
 _DEMANDS = {
     "linearizable": "be linearizable",
     "replicated-log": "agree on its log",
-    "progress": "answer each request",
     "eventual-leader": "elect a leader",
     "strong-completeness": "suspect crashed nodes",
     "eventual-strong-accuracy": "trust live ones once the faults end",
@@ -59,12 +61,22 @@ def _demand(spec: CheckSpec) -> str:
         if spec.parameters.get("bound_us", 0) < 0:  # switched off
             return ""
         is_lasting = spec.parameters.get("tolerates", "none") != "none"
-        return "serve while a minority stays down" if is_lasting else "serve once the faults end"
+        return "serve while a minority stays down" if is_lasting else "recover"
+    if spec.id == "progress":
+        verb = "answer" if spec.parameters.get("may_fail") else "serve"
+        return f"{verb} each request after the faults"
     if spec.id == "delivered-to-all":
         if spec.parameters.get("may_lose") == "source-down":
             return "bring each rumor to all live nodes, if its source stays up"
         return "bring each rumor to all live nodes, even if others stay down"
     return _DEMANDS.get(spec.id, f"pass {spec.id}")
+
+
+def lacks_no_votes(scenario: Scenario) -> bool:
+    """Return whether a search of atomic commit has no way to make a participant vote no."""
+    has_conflicts = any(item.invoke == "Transact" for item in scenario.workload)
+    can_refuse = any("refuses" in spec_of(cls).params for cls in scenario.right.classes)
+    return not (has_conflicts or can_refuse)
 
 
 def unserved_note(commands: Collection[str]) -> str:
@@ -97,3 +109,9 @@ def relaxing_notes(
 
 def _offer(design: str, assignment: str) -> str:
     return f"if by design it {design}, pass {shell.join(shell.set_options([assignment]))}"
+
+
+def with_advice(violation: Violated, advice: str) -> Violated:
+    """Append a sentence on how to relax its check to both texts of a violation."""
+    detail = violation.detail and f"{violation.detail}. {advice}"
+    return replace(violation, why=f"{violation.why}. {advice}", detail=detail)

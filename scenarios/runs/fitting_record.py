@@ -17,6 +17,7 @@ from splitbrain.scenarios.process.parameters import spellings
 from splitbrain.scenarios.runs.family_notes import (
     Family,
     family_note,
+    lacks_no_votes,
     relaxing_notes,
     unserved_note,
 )
@@ -83,6 +84,11 @@ def fitting_of(scenario: Scenario) -> Fitting | None:
     return None if value is None else parse_fitting(value)
 
 
+def follows_pilot(raw: Mapping[str, Any]) -> bool:
+    """Return whether a pilot of a class written from scratch chose this data's checks and times."""
+    return raw.get(FITTED) is not None and parse_fitting(raw[FITTED]).family is not None
+
+
 def fitting_notes(scenario: Scenario, violated: Iterable[str] = ()) -> Iterator[str]:
     """Say how the search was fitted. ``violated`` has the names of the results that failed."""
     fitting = fitting_of(scenario)
@@ -91,6 +97,11 @@ def fitting_notes(scenario: Scenario, violated: Iterable[str] = ()) -> Iterator[
         if fitting.unserved:
             yield unserved_note(fitting.unserved)
         checks = {name.partition("[")[0] for name in violated}
+        if fitting.family is Family.COMMIT and not checks and lacks_no_votes(scenario):
+            yield (
+                "no participant was made to vote no; give the class a parameter `refuses`, a tuple "
+                "of the transactions on which it does"
+            )
         yield from relaxing_notes(scenario, fitting.refused, checks)
     if fitting is None:
         yield from _replaced_default_notes(scenario)

@@ -12,14 +12,18 @@ from pathlib import Path
 from typing import Any
 
 from splitbrain.scenarios.auto.needs import Needs
+from splitbrain.scenarios.checks.check_hints import CheckHints
 from splitbrain.scenarios.checks.parse import parse_checks
 from splitbrain.scenarios.model import AUTO, ENDS_EARLY, Completion, Omission, Scenario, split_entry
+from splitbrain.scenarios.process.node_kinds import parse_kinds
 from splitbrain.scenarios.reading.drawn_configurations import read_with_draw
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.reading.scenario import read_scenario
 from splitbrain.scenarios.reading.setting_paths import Raw
-from splitbrain.scenarios.searches.family_choice import choose_family
-from splitbrain.scenarios.searches.portable_search import portable_data
+from splitbrain.scenarios.releases import release_in
+from splitbrain.scenarios.runs.fitting_record import FITTED, parse_fitting
+from splitbrain.scenarios.searches.family_choice import NoFamilyError, choose_family
+from splitbrain.scenarios.searches.portable_search import FIRST_ADAPTED, portable_data
 from splitbrain.scenarios.searches.table import FAMILY_SEARCHES
 from splitbrain.sim.faults.faults import Crash
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec
@@ -35,15 +39,22 @@ def read_auto(written: Raw, source: Path | None) -> Scenario:
     given = {key: value for key, value in written.items() if value is not None}
     listed = [] if given["checks"] == AUTO else [one for one in given["checks"] if one != AUTO]
     changes = _as_overrides(given)
+    if given.get("release") is not None:  # no earlier release completed such a file
+        changes["release"] = str(max(release_in(given), FIRST_ADAPTED))
     try:
         family = choose_family(changes, path=("checks",))
         data = portable_data(FAMILY_SEARCHES[family].portable_file, changes)
+    except NoFamilyError as error:
+        hint = CheckHints(parse_kinds(given["protocol"]), given).why_auto_is_refused
+        raise FieldError(AUTO, "a list of checks", path=error.path, hint=hint) from None
     except ScenarioError as error:  # an override is a key of the file, whose error has a line
         _read_draft(given, source)
         raise FieldError(AUTO, "a list of checks", path=("checks",), hint=str(error)) from None
     data = {
         key: value for key, value in data.items() if key in given or key not in ("name", "title")
     }
+    if "release" in given:
+        data["release"] = given["release"]
     omitted: list[Omission] = []
     if given.get("nemesis") != AUTO:
         data, omitted = _without_search(data, given, source)
@@ -87,6 +98,8 @@ def _without_search(data: Raw, given: Raw, source: Path | None) -> tuple[Raw, li
         del timed["nemesis"]  # its faults would spread over the whole year
     draft = _read_draft(timed, source)
     omitted = dict(_untestable_checks(draft))
+    if parse_fitting(data[FITTED]).unserved:  # no other check notices such a command
+        omitted.pop("progress", None)
     unchecked = [one for one in data["checks"] if split_entry(one)[0] in omitted]
     data["checks"] = [one for one in data["checks"] if one not in unchecked]
     if search_us:
@@ -106,6 +119,8 @@ def _untestable_checks(draft: Scenario) -> Iterator[tuple[str, str]]:
         yield "strong-completeness", "no node crashes for good"
     if lasting:
         yield "progress", "a fault lasts; `recovers` demands service while a majority is up"
+    if not all(isinstance(fault, Crash) for fault in lasting):
+        yield "eventual-strong-accuracy", "a fault other than a crash lasts"
     if draft.has_lossy_links and draft.link_losses_end_us is None:
         for check in ("progress", "eventual-strong-accuracy"):
             yield check, "the links never stop losing messages"

@@ -26,6 +26,12 @@ _NEEDED = (
     "atomic commit Voted and Decided, after an operation that takes a string, such as "
     "Publish(rumor) or Begin(tx). To call another operation, set `workload`"
 )
+_KINDS = (
+    "If it is one of several kinds of node, name a search such as fuzz-2pc, with --set "
+    "'protocol={coordinator: MODULE:CLASS, participant: MODULE:CLASS}'. `peers` then has only a "
+    "node's own kind, and a parameter `participant: tuple[NodeId, ...]` or `coordinator: NodeId` "
+    "gets the other"
+)
 
 
 class NoFamilyError(FieldError):
@@ -53,9 +59,9 @@ def choose_family(changes: Mapping[str, Any], path: Path = ()) -> Family:
         hint = f"in a pilot, it behaves as {fitting}, so choose one:{commands}"
         raise FieldError(protocol, "a protocol of one family", path=path, hint=hint)
     if found.errors:
-        hint = f"its family is unknown, because a pilot ended with {found.errors[0]}"
+        hint = f"its family is unknown, because a pilot ended with {found.errors[0]}\n{_KINDS}"
         raise FieldError(protocol, _ONE_FAMILY, path=path, hint=hint)
-    hint = f"in a pilot, it is none of these: {_NEEDED}"
+    hint = f"in a pilot, it is none of these: {_NEEDED}.\n{_KINDS}"
     raise NoFamilyError(protocol, _ONE_FAMILY, path=path, hint=hint)
 
 
@@ -68,7 +74,9 @@ def _command(family: Family, protocol: object) -> str:
 def _what_is_missing(name: str, changes: Mapping[str, Any]) -> str:
     """Say how to give a class its required parameters; "" if it has all that it needs."""
     (cls,) = parse_kinds(name).classes
-    given = {*(changes.get("parameters") or ()), *(path.rpartition(".")[2] for path in changes)}
+    section = changes.get("parameters")
+    listed = section if isinstance(section, Mapping) else ()
+    given = {*listed, *(path.rpartition(".")[2] for path in changes)}
     missing = [one for one in map(written_name, _required(cls)) if one not in given]
     if not missing:
         return ""

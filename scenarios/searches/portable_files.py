@@ -31,13 +31,25 @@ def read_at_scale(file: Path, scale_us: int, changes: Mapping[str, Any]) -> Raw:
     def in_units(time: re.Match[str]) -> str:
         return format_duration(round(float(time[1]) * units_us[time[2]]))
 
-    raw: Any = read_yaml(_TIME.sub(in_units, file.read_text(encoding="utf-8")).encode()).value
+    text = _TIME.sub(in_units, file.read_text(encoding="utf-8"))
+    raw: Any = read_yaml(text.encode()).value
+    match changes.get("nodes"):
+        case [str(first), *_] as ids if "n1" not in ids:
+            raw = _renamed(raw, "n1", first)
     kinds = parse_kinds(changes["protocol"])
     counts = [changes["nodes"]] if "nodes" in changes else raw["draw"]["nodes"]
     sizes = [cluster_of(kinds, count, is_given="nodes" in changes) for count in counts]
     draw = {key: value for key, value in raw["draw"].items() if key != "nodes"}
     draw["cluster"] = {"one_of": sizes}
     return {**raw, **sizes[0], "protocol": changes["protocol"], "draw": draw}
+
+
+def _renamed(value: Any, old: str, new: str) -> Any:
+    if isinstance(value, dict):
+        return {key: _renamed(item, old, new) for key, item in value.items()}
+    if isinstance(value, list):
+        return [_renamed(item, old, new) for item in value]
+    return new if value == old else value
 
 
 def cluster_of(kinds: Kinds, nodes: Any, is_given: bool) -> Raw:
@@ -58,6 +70,8 @@ def cluster_of(kinds: Kinds, nodes: Any, is_given: bool) -> Raw:
     for name, count in nodes_by_kind.items():
         # A kind has either a number of nodes or a list of their ids.
         ids = [f"n{last + n + 1}" for n in range(count)] if isinstance(count, int) else count
+        if not isinstance(ids, list | tuple):  # a range of ids, or an error that the loader reports
+            continue
         last += len(ids)
         classes = [kind.protocol.cls for kind in kinds if kind.name == name]
         if any("refuses" in spec_of(cls).params for cls in classes):

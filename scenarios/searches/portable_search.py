@@ -24,6 +24,9 @@ from splitbrain.scenarios.traffic.workload import operations_of
 from splitbrain.sim.units import parse_positive_duration
 from splitbrain.sim.validation import FieldError
 
+FIRST_ADAPTED = Release(1, 2)
+"""The first release whose portable files follow what a pilot shows."""
+
 
 def portable_data(name: str, changes: Mapping[str, Any]) -> Raw:
     """Return the data of the portable file ``name`` for the overrides' ``protocol``, with them.
@@ -39,18 +42,21 @@ def portable_data(name: str, changes: Mapping[str, Any]) -> Raw:
     current = PORTABLE / f"{name}.yaml"
     file = file_in_release(current, release)
     if file == current:  # which is adapted even if it is newer than the release
-        release = max(release, Release(1, 2))
+        release = max(release, FIRST_ADAPTED)
     call = _own_call(family, kinds, changes) if release.adapts_portable_files else None
+
+    is_store = name == "store"
+    is_our_mix = is_store and stores.chooses_commands(changes)
 
     def at_scale(scale_us: int) -> Raw:
         raw = read_at_scale(file, scale_us, changes)
-        if name == "store":
-            return stores.with_fitting_commands(raw, changes)
+        if is_store and not is_our_mix:
+            return stores.without_our_commands(raw, changes)
         return raw if call is None else _with_call(raw, call)
 
     if changes.get("time_scale") is None:
         pilot = at_scale(pilots.DEFAULT_SCALE_US)
-        if "commands" in pilot["draw"]:  # another command may raise an exception at once
+        if is_our_mix:  # another command may raise an exception at once
             pilot["traffic"]["mix"] = stores.READS_AND_WRITES
         scale_us = pilots.measure_scale_us(pilot, changes, release)
     else:
@@ -59,19 +65,22 @@ def portable_data(name: str, changes: Mapping[str, Any]) -> Raw:
     if not release.adapts_portable_files:
         return with_overrides(raw, changes)
 
-    system = pilots.system_changes(raw, changes, release)
-    assumed = fault_model(read_scenario(with_overrides(raw, system))).assumptions
+    system = with_overrides(raw, pilots.system_changes(raw, changes, release))
+    assumed = fault_model(read_scenario(system)).assumptions
     may_stay_down = assumed.crashes != "none" and assumed.max_failures != 0
     if family is Family.COMMIT:  # otherwise we cannot tell whether a survivor may wait
         promises = {declaration_of(cls).may_block for cls in kinds.classes}
         may_stay_down = may_stay_down and bool(promises - {None, "any-crash"})
     raw = _with_lasting_faults(raw, may_stay_down, is_limited=assumed.max_failures is not None)
-    record = Fitting(family=family)
-    if name == "store":
-        service = stores.observe_service(raw, system, scale_us)
-        raw = stores.with_service(raw, service, crashes_last=assumed.crashes == "stop")
-        record = Fitting(family=family, refused=service.refused, unserved=service.unserved)
-    return {**with_overrides(raw, changes), FITTED: record.to_value()}
+    if not is_store:
+        return {**with_overrides(raw, changes), FITTED: Fitting(family=family).to_value()}
+    service = stores.observe_service(system, scale_us, is_our_mix=is_our_mix)
+    raw = stores.with_checks_for(raw, service, crashes_last=assumed.crashes == "stop")
+    data = with_overrides(raw, changes)
+    if is_our_mix:
+        data = stores.with_mix(data, service)
+    record = Fitting(family=family, refused=service.refused, unserved=service.unserved)
+    return {**data, FITTED: record.to_value()}
 
 
 def _given_scale_us(value: object) -> int:

@@ -4,7 +4,7 @@ link: {latency: 1L..5L}
 nemesis: auto
 time_scale: 1T
 draw:
-  nodes: [3, 3, 4]
+  nodes: [3, 3, 4, 5]
   link.latency: [1L..5L, 5L, 0.01T..0.5T]
   time_scale: [1T, 2T]
   clocks: [null, {n2: {offset: 2m}, n3: {offset: 1h}}]

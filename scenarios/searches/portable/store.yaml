@@ -3,7 +3,6 @@ title: Fuzz a replicated store
 link: {latency: 1L..5L}
 traffic:
   {clients: 3, think: 1L..0.6T, machine: kv, keys: 2, until: 14T,
-   mix: {get: 50%, put: 30%, cas: 10%, append: 10%},
    client: {deadline: null, timeout: 1T, backoff: {base: 0.05T, cap: 0.5T}}}
 nemesis: auto
 time_scale: 1T
@@ -39,6 +38,6 @@ checks:
   - linearizable
   - recovers: {tolerates: minority}
   - replicated-log
-  - progress: {bound: 20T, may_fail: true}
+  - progress: {bound: 20T}
 duration: 16T
 ends_early: true

@@ -28,7 +28,7 @@ from splitbrain.scenarios.loader import FOLDERS, find, is_search
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.overrides import parse_assignment
 from splitbrain.scenarios.releases import release_overrides
-from splitbrain.scenarios.runs.fitting_record import FITTED, parse_fitting
+from splitbrain.scenarios.runs.fitting_record import follows_pilot
 from splitbrain.scenarios.runs.run_directory import check_writable
 from splitbrain.search.campaign.campaign import Campaign, Stop
 from splitbrain.search.campaign.campaign_directory import Folder
@@ -346,7 +346,7 @@ def fix_trial(
             first_failing_seed(campaign, kind)  # raises if there is none
             baseline = campaign._baseline
             known = baseline.failures[kind or next(iter(campaign.failures))]
-            if _has_family(known) and isinstance(baseline.source, str):  # the name of a search
+            if follows_pilot(known.raw) and not known.written:  # which only `checks: auto` has
                 original = load_with(known.raw, {})
             else:
                 original = load_with(baseline.source, baseline.overrides)
@@ -395,17 +395,13 @@ def _edits_since(
     return replace(edits, test=test, restored={} if test else edits.restored)
 
 
-def _has_family(known: KnownFailure) -> bool:
-    """Return whether a pilot chose the test, which must then not follow the fix's new timeouts."""
-    return FITTED in known.raw and parse_fitting(known.raw[FITTED]).family is not None
-
-
 def _current_scenario(known: KnownFailure) -> Scenario:
     """Load a stored campaign's scenario from its file, which the user may have edited since."""
     name, *words = known.command
     if release_overrides(known.raw, known.version) and find(name).parent in FOLDERS.values():
         # A bundled scenario may differ from that release's.
         return load_with(known.written or known.raw, {})
-    if _has_family(known) and is_search(name):
+    if follows_pilot(known.raw) and is_search(name):
+        # The test must not follow the new timeouts of a fix.
         return load_with(known.raw, {})
     return load_with(name, dict(parse_assignment(word) for word in words if word != "--set"))

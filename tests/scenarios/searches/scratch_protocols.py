@@ -80,6 +80,26 @@ class SometimesUnsure(FirstNodeStore):
         return sb.info("contended") if outcome and m.sequence % 5 == 0 else outcome
 
 
+class LocksKeyAfterRestart(FirstNodeStore):
+    boots: int = sb.durable(0)
+
+    def on_start(self, ctx):
+        self.boots += 1
+
+    def execute(self, m):
+        return sb.fail("locked") if self.boots > 1 and m.command.key == "k2" else super().execute(m)
+
+
+class NeedsKey(FirstNodeStore):
+    """Correct: like memcached, it refuses to change a key that does not exist."""
+
+    def execute(self, m):
+        is_missing = m.command.key not in (self.machine or self.initial).items
+        if isinstance(m.command, Cas | Append) and is_missing:
+            return sb.fail("not found")
+        return super().execute(m)
+
+
 class CounterStore(FirstNodeStore):
     initial: Machine = MACHINES["counter"]()
 
@@ -159,6 +179,15 @@ class Flood:
 class BestEffort(Flood):
     def repeated(self):
         return self.published
+
+
+class OnlyFirstRumor(Flood):
+    @sb.on_operation(Spread)
+    def spread(self, ctx, id, op):
+        if self.known:
+            ctx.reply(id, sb.ok())
+        else:
+            super().spread(ctx, id, op)
 
 
 class RaisesOnSpread(Flood):

@@ -113,7 +113,7 @@ def test_refused_commands_are_named_and_sent_in_no_seed():
 @pytest.mark.parametrize("cls", [own.IgnoresCas, own.UnsureOfCas, own.ReadOnly, own.WriteOnly])
 @pytest.mark.slow
 def test_command_that_never_succeeds_fails_unless_it_is_optional_and_refused(cls):
-    run = first_violation(sb.load(cls, **RELAXED), range(1, 7))
+    run = first_violation(sb.load(cls, **RELAXED), [1, 2])
     assert run.verdict.rule == "progress"
     assert any(note.startswith("without faults, no ") for note in run.notes)
 
@@ -129,6 +129,45 @@ def test_some_requests_may_end_without_success():
     assert sb.run(own.SometimesUnsure, 3, trace=False).passed
     strict = sb.run(own.SometimesUnsure, 3, trace=False, checks__progress__may_fail=False)
     assert strict.verdict.rule == "progress"
+
+
+@pytest.mark.slow
+def test_store_that_never_fails_without_faults_may_not_fail_after_them():
+    failed = first_violation(sb.load(own.LocksKeyAfterRestart, **RELAXED), range(1, 15))
+    assert offered_override(failed) == {"checks__progress__may_fail": True}
+
+
+@pytest.mark.slow
+def test_command_that_needs_a_key_is_not_spared():
+    assert {"cas", "append"} <= dict(sb.load(own.NeedsKey).traffic.mix).keys()
+
+
+@pytest.mark.slow
+def test_refused_commands_are_spared_under_the_users_traffic_too():
+    scenario = sb.load(own.Register, traffic={"clients": 2})
+    assert dict(scenario.traffic.mix).keys() == {"get", "put"}
+
+
+@pytest.mark.slow
+def test_another_class_does_not_inherit_the_spared_commands():
+    register = sb.load(own.Register, **RELAXED)
+    assert "cas" in dict(sb.load(register, protocol=own.FirstNodeStore).traffic.mix)
+    with pytest.raises(sb.CampaignError, match="cannot test another"):
+        sb.sweep(register, {"protocol": [name_of(own.Register), name_of(own.IgnoresCas)]})
+
+
+@pytest.mark.parametrize(
+    "changes", [{"traffic": 5}, {"nodes": 2.5}, {"nodes": None}, {"parameters": 3}]
+)
+def test_invalid_override_is_a_scenario_error(changes):
+    with pytest.raises(sb.ScenarioError, match=next(iter(changes))):
+        sb.load(name_of(own.FirstNodeStore), **changes)
+
+
+@pytest.mark.slow
+def test_rumor_that_another_operation_acknowledges_must_be_delivered():
+    run = sb.run(own.OnlyFirstRumor, 3, trace=False, nodes=["a", "b", "c"])
+    assert "no node ever learned it" in run.verdict.why
 
 
 @pytest.mark.slow
@@ -207,6 +246,20 @@ def test_auto_file_merges_its_traffic_and_the_options_of_a_check():
     assert (scenario.traffic.clients, dict(scenario.traffic.mix)) == (7, {"get": 0.5, "put": 0.5})
     assert check_ids(scenario) == ["linearizable", "recovers", "progress"]
     assert scenario.checks[1].parameters == {"tolerates": "none"}
+
+
+@pytest.mark.parametrize("cls", [own.WriteOnly, own.IgnoresCas])
+@pytest.mark.slow
+def test_auto_file_with_a_lasting_fault_needs_working_commands(cls):
+    scenario = {"protocol": cls, "faults": [{"at": "1s", "crash": "n3"}], "checks": "auto"}
+    assert not sb.run(scenario, trace=False).passed
+
+
+@pytest.mark.slow
+def test_auto_file_demands_no_accuracy_under_a_loss_that_lasts():
+    faults = [{"at": "1s", "link": "all", "loss": "30%"}, {"at": "2s", "crash": "n3"}]
+    scenario = sb.load({"protocol": own.Unforgiving, "faults": faults, "checks": "auto"})
+    assert check_ids(scenario) == ["strong-completeness"]
 
 
 def test_error_in_an_auto_file_names_its_key():

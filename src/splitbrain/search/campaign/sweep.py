@@ -26,6 +26,7 @@ from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.reading.graphs import names_graph
 from splitbrain.scenarios.reading.overrides import format_settings, with_overrides
 from splitbrain.scenarios.runs.code_digest import code_digest, modules_named
+from splitbrain.scenarios.runs.fitting_record import follows_pilot
 from splitbrain.scenarios.setting_summary import (
     Setting,
     describe_section,
@@ -305,6 +306,12 @@ def _check(sweep: Sweep) -> None:
                 f"value, as in --vary {path}=VALUE,VALUE"
             )
         _refuse_range_of_nodes(path, values)
+        if path.partition(".")[0] == "protocol" and follows_pilot(sweep.raw):
+            raise CampaignError(
+                f"{path}: the search of a class written from scratch has that class's commands, "
+                "checks and times, so it cannot test another; fuzz each class, or sweep a file "
+                "with `checks: auto`"
+            )
         if paths.count(path) > 1:
             raise CampaignError(f"{path} is varied twice; give all its values in one list")
         if len(values) != len({json.dumps(value, sort_keys=True) for value in values}):
