@@ -225,7 +225,7 @@ def test_omega_elects_a_leader_with_each_detector(kind: str) -> None:
 
 # -- seeded bugs ----------------------------------------------------------------------------------
 
-SEEDS = {("leads-on", "hunt-victors"): 2}
+SEEDS = {("leads-on", "hunt-victors"): 2, ("leads-on", "fuzz-bully"): 3}
 CASES = [
     (mistake.name, scenario)
     for mistake in SEEDED_BUGS.values()
