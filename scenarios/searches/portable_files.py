@@ -29,7 +29,8 @@ def read_at_scale(file: Path, scale_us: int, changes: Mapping[str, Any]) -> Raw:
     units_us = {"T": scale_us, "L": max(1, min(MS, scale_us // 100))}
 
     def in_units(time: re.Match[str]) -> str:
-        return format_duration(round(float(time[1]) * units_us[time[2]]))
+        amount, unit = time.groups()
+        return format_duration(round(float(amount) * units_us[unit]))
 
     text = _TIME.sub(in_units, file.read_text(encoding="utf-8"))
     raw: Any = read_yaml(text.encode()).value

@@ -35,7 +35,8 @@ def portable_data(name: str, changes: Mapping[str, Any]) -> Raw:
         FieldError: If the protocol cannot run with these overrides.
         ScenarioError: If the path of an override is invalid.
     """
-    kinds, release = parse_kinds(changes["protocol"]), release_in(changes)
+    kinds = parse_kinds(changes["protocol"])
+    release = release_in(changes)
     family = PORTABLE_FAMILIES[name]
     if family is Family.COMMIT and any(TRANSACT in operations_of(cls) for cls in kinds.classes):
         name = "transactions"

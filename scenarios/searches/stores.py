@@ -51,7 +51,7 @@ class Service(NamedTuple):
 
 
 def chooses_commands(changes: Mapping[str, Any]) -> bool:
-    """Return whether the clients use a key-value store, and the user has left the mix to us."""
+    """Return whether the search may choose the key-value commands, because no override does."""
     given = _given_traffic(changes)
     is_listed = not given.keys().isdisjoint(("mix", "calls", "workload", "generator"))
     return given.get("machine", "kv") == "kv" and not (is_listed or _has_other_machine(changes))
@@ -98,7 +98,8 @@ def observe_service(base: Raw, scale_us: int, *, is_our_mix: bool) -> Service:
 
     calls = _by_command(run_with(_ALONE, READS_AND_WRITES, []))
     refused = []
-    for command in _OPTIONAL_COMMANDS if is_our_mix else ():
+    optional_commands = _OPTIONAL_COMMANDS if is_our_mix else ()
+    for command in optional_commands:
         # Each has a run of its own, because an exception or a hanging client hides the others. The
         # puts create the key, without which a store that has the command may refuse it too.
         run = run_with(_ALONE, {"put": "50%", command: "50%"}, [])
@@ -154,14 +155,16 @@ def with_mix(data: Raw, service: Service) -> Raw:
         return with_overrides(data, {"traffic.mix": mix if is_optional else READS_AND_WRITES})
     data = with_values(data, {"traffic.mix": _with_puts(_DEFAULT_MIX, refused)})
     entry = (data.get("draw") or {}).get("commands")
-    for alternative in entry.get("one_of", ()) if isinstance(entry, dict) else ():
-        if "traffic.mix" in alternative and refused:
+    if not (refused and isinstance(entry, dict)):
+        return data
+    for alternative in entry.get("one_of", ()):
+        if "traffic.mix" in alternative:
             alternative["traffic.mix"] = _with_puts(alternative["traffic.mix"], refused)
     return data
 
 
 def _with_puts(mix: Mapping[str, str], refused: tuple[str, ...]) -> dict[str, str]:
-    """Give the shares of the refused commands to ``put``."""
+    """Return a mix of commands in which ``put`` replaces each refused command."""
     kept = {name: share for name, share in mix.items() if name not in (*refused, "put")}
     others = sum(int(share.removesuffix("%")) for share in kept.values())
     return {**kept, "put": f"{100 - others}%"} if others < 100 else kept
