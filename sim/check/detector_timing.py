@@ -134,7 +134,8 @@ def _check_pair(
             if end_us <= from_us:
                 continue
             evidence.count(rule)
-            output = _find_wrong_output(record, rule, max(start_us, from_us), end_us, bounds)
+            period = max(start_us, from_us), end_us
+            output = _find_wrong_output(record, rule, period, bounds, own_pauses)
             if output is not None:
                 wrong_outputs.append(_WrongOutput(rule, record, output, start_us))
         if _ends_wrong(record, rule) and all(end < record.end_us for _, end in periods):
@@ -267,9 +268,14 @@ def _trust_periods(
 
 
 def _find_wrong_output(
-    record: PairRecord, rule: Obligation, start: int, end: int, bounds: TimingBounds
+    record: PairRecord,
+    rule: Obligation,
+    period: Span,
+    bounds: TimingBounds,
+    own_pauses: Sequence[Span],
 ) -> Change | None:
-    """Return the first output that breaks ``rule`` from ``start`` until just before ``end``."""
+    """Return the first output that breaks ``rule`` in a period, which excludes its end."""
+    start, end = period
     last = end - 1
     if rule is DETECTION_TIME:
         return record.find_first_output_equal_to(suspected=False, from_us=start, to_us=last)
@@ -278,7 +284,9 @@ def _find_wrong_output(
             suspected=False, from_us=mistake.time_us, to_us=last
         )
         start = end if correction is None else correction.time_us
-        if start - mistake.time_us >= bounds.max_mistake_us:
+        # A monitor cannot correct a mistake while it is paused.
+        running = _without((mistake.time_us, start), own_pauses)
+        if sum(until - since for since, until in running) >= bounds.max_mistake_us:
             return mistake
         if correction is None:
             break

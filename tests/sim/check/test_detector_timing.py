@@ -51,6 +51,13 @@ def test_short_mistakes_may_be_tolerated(length, limit, expected):
     assert (result.rule if result.verdict == "violated" else result.verdict) == expected
 
 
+@pytest.mark.parametrize(("suspected_at", "expected"), [(18, "ok"), (17, "trust-time")])
+def test_short_mistake_is_not_lengthened_by_the_monitors_own_pause(suspected_at, expected):
+    # The monitor runs until 20, and corrects the mistake as soon as it resumes.
+    mistake, pauses = (*DETECTED, (suspected_at, True), (40, False)), {"m": [(20, 40)]}
+    assert outcome(mistake, pauses=pauses, pause_guard_us=19, max_mistake_us=3) == expected
+
+
 def test_guarded_pause_excuses_nothing_unless_another_fault_overlaps():
     mistake, pauses = (*DETECTED, (40, True), (41, False)), {"m": [(20, 40)]}
     assert outcome(mistake, pauses=pauses, pause_guard_us=20) == "ok"
