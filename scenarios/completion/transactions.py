@@ -18,6 +18,7 @@ from splitbrain.scenarios.checks.rounding import round_up
 from splitbrain.scenarios.completion.activity import longest_bound_us
 from splitbrain.scenarios.completion.conditions import Conditions
 from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.reading.draw_syntax import parse_draw
 from splitbrain.sim.units import format_duration
 
 Raw = dict[str, Any]
@@ -81,8 +82,15 @@ def transaction_notes(scenario: Scenario) -> Iterator[str]:
 
 def _shards(scenario: Scenario) -> Sequence[NodeId]:
     """Return the nodes of the parameter ``shards``, or else all but the coordinator."""
-    coordinator, *others = scenario.nodes
+    coordinator, *others = _nodes_of_every_seed(scenario)
     return scenario.maker()(coordinator).shards or others
+
+
+def _nodes_of_every_seed(scenario: Scenario) -> Sequence[NodeId]:
+    """Return the nodes that remain with the smallest number that ``draw`` may choose."""
+    samples = (one.samples().values() for one in parse_draw(scenario.written.get("draw")).values())
+    sizes = [settings.get("nodes") for of_entry in samples for settings in of_entry]
+    return scenario.nodes[: min((size for size in sizes if type(size) is int), default=None)]
 
 
 def _participants(scenario: Scenario, shards: Sequence[NodeId], limit: int) -> list[NodeId]:
