@@ -16,7 +16,7 @@ from typing import NamedTuple
 
 import splitbrain as sb
 from benchmarks import Measurement
-from benchmarks.changes.cases import Case, read_cases, read_scratch_cases
+from benchmarks.changes.cases import Case, read_cases, read_protocol_cases
 
 SEEDS = {"broken": 300, "correct": 100}
 SMOKE = ("UnlocksOnlyOnCommit", "ResendsCommitsSooner")  # a broken class and a correct one
@@ -43,7 +43,7 @@ def all_cases() -> list[Case]:
         Case(one.path, "variants", "correct" if one.is_safe else "broken", one.settings)
         for one in VARIANTS
     ]
-    return [*read_cases(), *variants, *read_scratch_cases()]
+    return [*read_cases(), *variants, *read_protocol_cases()]
 
 
 def measure(case: Case, seeds: int) -> Outcome:

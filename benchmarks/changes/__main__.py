@@ -22,7 +22,7 @@ def main() -> None:
     outcomes = []
     for case in cases:
         outcomes.append(one := measure(case, options.seeds or SEEDS[case.label]))
-        print(f"{case.name:<30}{case.label:<9}{one.cpu_s:5.1f} s  {one.why}", flush=True)
+        print(f"{case.name:<36}{case.label:<9}{one.cpu_s:5.1f} s  {one.why}", flush=True)
     for row in summary(outcomes):
         print(f"{row.name:<52}{row.value:5.3g} {row.unit}  {row.note}")
 

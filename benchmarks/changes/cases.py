@@ -10,6 +10,7 @@ from typing import Any, NamedTuple
 from splitbrain.scenarios.reading.yaml import read_yaml
 
 SCRATCH = "scratch"
+FEATURES = "features"
 _MODULES_BY_SAMPLE = {
     "liveness": ("liveness_bugs", "correct_changes"),
     "reported": ("reported_raft_bugs", "reported_other_bugs", "reported_correct_changes"),
@@ -53,16 +54,18 @@ def read_cases() -> list[Case]:
     return cases
 
 
-def read_scratch_cases() -> list[Case]:
-    """Return the protocols that extend no bundled class, each followed by its broken subclasses."""
-    listed: Any = read_yaml(Path(__file__).with_name("scratch_cases.yaml").read_bytes()).value
+def read_protocol_cases() -> list[Case]:
+    """Return the protocols written from scratch and the features, each followed by its bugs."""
     cases = []
-    for protocol in listed["protocols"]:
-        module = f"benchmarks.changes.scratch.{protocol['module']}"
-        cases.append(Case(f"{module}:{protocol['correct']}", SCRATCH, "correct", {}))
-        cases += [
-            Case(f"{module}:{bug['class']}", SCRATCH, "broken", {}) for bug in protocol["bugs"]
-        ]
+    for sample in (SCRATCH, FEATURES):
+        listed: Any = read_yaml(Path(__file__).with_name(f"{sample}_cases.yaml").read_bytes()).value
+        for protocol in listed["protocols"]:
+            module = f"benchmarks.changes.{sample}.{protocol['module']}"
+            cases.append(Case(f"{module}:{protocol['correct']}", sample, "correct", {}))
+            for bug in protocol["bugs"]:
+                path = f"{module}:{bug['class']}"
+                aimed = {"protocol": path, **bug["scenario"]} if "scenario" in bug else None
+                cases.append(Case(path, sample, "broken", {}, aimed))
     return cases
 
 

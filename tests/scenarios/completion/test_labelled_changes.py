@@ -3,7 +3,7 @@
 import pytest
 
 import splitbrain as sb
-from benchmarks.changes.cases import read_cases, read_scratch_cases
+from benchmarks.changes.cases import read_cases, read_protocol_cases
 from tests.tiers import long_except
 
 pytestmark = pytest.mark.slow
@@ -23,7 +23,7 @@ def test_aimed_scenario_is_violated_only_if_the_class_is_broken(name):
     assert verdict == {"broken": "violated", "correct": "ok"}[CASES[name].label]
 
 
-SCRATCH = {case.name: case for case in read_scratch_cases()}
+SCRATCH = {case.name: case for case in read_protocol_cases()}
 FAILING_SEEDS = {"CasPaxos": ("ReadsSkipAccept", 1), "PresumedCommit": ("UnforcedCollecting", 1)}
 
 
