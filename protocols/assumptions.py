@@ -128,6 +128,11 @@ def _declared(cls: type) -> Mapping[str, Any]:
     return getattr(cls, "__assumptions__", {})
 
 
+def declares(cls: type, name: str) -> bool:
+    """Return whether a class states an assumption, instead of leaving it at its default."""
+    return name in _declared(cls)
+
+
 def assumptions_of(process: object) -> Assumptions:
     """Return what the class of a newly constructed process declares, given its parameters."""
     declared = _declared(type(process)).items()

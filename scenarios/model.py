@@ -31,6 +31,8 @@ LOSS_UNTIL: Final = "loss_until"
 UNKNOWN_BOUND = "unknown"
 ENDS_EARLY: Final = "ends_early"
 """The key that lets a run end once every check is decided."""
+ENVIRONMENTS: Final = "bundled_environments"
+"""The entry of ``draw`` that asks for environments. In ``drawn``, it names that of the seed."""
 AUTO_NOT_LOADED = (
     "nemesis: auto must be set when the scenario is loaded, not with dataclasses.replace; "
     "for example, sb.run(scenario, nemesis='auto')"
@@ -316,6 +318,12 @@ class Scenario:
     def has_generated_faults(self) -> bool:
         """Internal. Whether ``nemesis: auto`` wrote this scenario, or the file that it is from."""
         return self.time_scale_us is not None and any(fault.optional for fault in self.faults)
+
+    @property
+    def environment(self) -> tuple[str, ...] | None:
+        """Internal. What is unusual about the seed's environment, or None if it drew none."""
+        record = (self.raw.get("drawn") or {}).get(ENVIRONMENTS)
+        return None if record is None else tuple(record.get("names", ()))
 
     @property
     def has_optional_faults(self) -> bool:

@@ -365,6 +365,11 @@ class Release(NamedTuple):
         """Whether a subclass's own timers and quorums also adapt a search outside the core."""
         return self >= (1, 2)
 
+    @property
+    def draws_environments(self) -> bool:
+        """Whether some seeds of a search draw an environment instead of an aimed case."""
+        return self >= (1, 2)
+
 
 def _release_of(version: object) -> Release | None:
     found = _VERSION.fullmatch(str(version))

@@ -13,20 +13,15 @@ from dataclasses import replace
 from splitbrain.scenarios.auto.load import Load
 from splitbrain.scenarios.auto.sampling import Sampler
 from splitbrain.scenarios.auto.timeline import Timeline
+from splitbrain.scenarios.reading.dealing import is_fault_free as is_fault_free
 from splitbrain.scenarios.traffic.client_nodes import NodeTraffic
 from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
 from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.units import format_duration
 
-# A seed has a case if `seed % PERIOD == SEED`.
-_FAULT_FREE_PERIOD, _FAULT_FREE_SEED = 20, 3
+# A seed has a quiet stretch if `seed % PERIOD == SEED`.
 _QUIET_PERIOD, _QUIET_SEED = 12, 6  # even, and so never a seed without faults
 _IDLE_SCALES = 4  # for how many time scales the clients stay idle after the checks' deadline
-
-
-def is_fault_free(seed: int) -> bool:
-    """Return whether a seed gets no generated faults."""
-    return seed % _FAULT_FREE_PERIOD == _FAULT_FREE_SEED
 
 
 def with_quiet_stretch(
@@ -41,9 +36,7 @@ def with_quiet_stretch(
     if load.needs.watches_detector and not (scenario.workload or scenario.faults):
         # Delay the faults until the uptime exceeds the checks' time bound. A detector whose
         # mistakes last as long as its uptime then misses the deadline.
-        by_us = draw.time(load.needs.bound_us * draw.between(1, 1.5))
-        start_us, heal_us = line.start_us + by_us, line.heal_us + by_us
-        return Timeline(line.pace_us, start_us, heal_us, line.duration_us + by_us)
+        return line.postponed(draw.time(load.needs.bound_us * draw.between(1, 1.5)))
     return line
 
 

@@ -9,6 +9,9 @@ from random import Random
 from typing import Any
 
 from splitbrain.scenarios.auto.easy_cases import is_fault_free, with_quiet_stretch
+from splitbrain.scenarios.auto.environments.faults import EnvironmentFaults
+from splitbrain.scenarios.auto.environments.loads import LoadPlanner
+from splitbrain.scenarios.auto.environments.record import with_environment
 from splitbrain.scenarios.auto.fault_model import FaultModel, fault_model
 from splitbrain.scenarios.auto.faults import (
     FaultPlanner,
@@ -21,14 +24,21 @@ from splitbrain.scenarios.auto.load import Load
 from splitbrain.scenarios.auto.needs import Needs
 from splitbrain.scenarios.auto.pilot import SCALES_PER_RUN, Pilot, run_pilot
 from splitbrain.scenarios.auto.sampling import Sampler
-from splitbrain.scenarios.auto.timeline import draw_timeline, may_shorten_load, shorten_load
+from splitbrain.scenarios.auto.small_clusters import describe_size, resized
+from splitbrain.scenarios.auto.timeline import (
+    Timeline,
+    draw_timeline,
+    may_shorten_load,
+    shorten_load,
+)
 from splitbrain.scenarios.auto.write_bursts import draw_write_burst, is_burst_seed, may_burst
 from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.reading.drawn_configurations import keep_replaced, read_with_draw
+from splitbrain.scenarios.reading.environments import Environment, environment_of
 from splitbrain.scenarios.runs.nemesis_plan import with_drawn_pause_order, with_interleaving
 from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
-from splitbrain.sim.faults.faults import Pause
+from splitbrain.sim.faults.faults import Fault, Pause
 from splitbrain.sim.links.links import link_mapping
 from splitbrain.sim.rng import Streams
 from splitbrain.sim.units import format_duration
@@ -68,14 +78,9 @@ class AutoSettings:
 
         ``seed`` selects the `easy_cases` and the `write_bursts`; without it there are none.
         """
-        scenario, pilot, model = self.scenario, self.pilot, self.model
-        scale_us = self.time_scale_us
-        # Drawn times are multiples of a grain that is small against the time scale and the latency.
-        finest_us = max(1, min(scale_us // 100, (pilot.latency_us or scale_us) // 10))
-        grain_us = 10 ** (len(str(finest_us)) - 1)  # rounded down to a power of ten
-        draw = Sampler(rng, grain_us)
-        needs = Needs.of(scenario.checks)
-        load = Load(scenario, needs, draw)
+        scenario, pilot, scale_us = self.scenario, self.pilot, self.time_scale_us
+        draw = self._sampler(rng)
+        load = Load(scenario, Needs.of(scenario.checks), draw)
         seed = seed if scenario.release.draws_easy_cases else None
         is_burst = vary_load and seed is not None and is_burst_seed(seed) and may_burst(load)
         if is_burst:
@@ -85,6 +90,53 @@ class AutoSettings:
         if seed is not None and vary_load:
             own_draw = replace(draw, rng=Random(f"quiet stretch {seed}"))
             line = with_quiet_stretch(seed, line, load, scale_us, own_draw)
+        faults = self._draw_faults(load, line)
+        short_load_draw = draw.fork("short load")
+        host = HostFaults(scenario, self.model, pilot)
+        clocks, faults = host.plan(line, draw, faults)
+        if seed is not None and is_fault_free(seed):
+            faults, clocks = [], {}
+        elif is_burst:
+            faults = host.plan_rewrite_crashes(line, draw, faults)
+        elif vary_load and may_shorten_load(load):
+            shorten_load(load, line, pilot, scale_us, short_load_draw)
+        return self._to_value(load, line, faults, clocks)
+
+    def generate_in(self, environment: Environment, rng: Random) -> dict[str, Any]:
+        """Draw a scenario as `generate` does, but with the load and faults of an environment."""
+        names = []
+        settings = self
+        if environment.nodes in self.pilot.small_sizes and (
+            small := resized(self.scenario, environment)
+        ):
+            settings = replace(self, scenario=small)
+            names.append(describe_size(len(small.nodes)))
+        scenario, model, scale_us = settings.scenario, settings.model, self.time_scale_us
+        draw = self._sampler(rng)
+        load = Load(scenario, Needs.of(scenario.checks), draw)
+        loads = LoadPlanner(environment, load, self.pilot, scale_us)
+        line = loads.plan()
+        own_draw = draw.fork("environment")
+        own = EnvironmentFaults(
+            environment, scenario, model, self.pilot, line, scale_us, own_draw, loads.idle_until_us
+        )
+        faults = own.plan(settings._draw_faults(load, line, aims_clients=False))
+        clocks, faults = HostFaults(scenario, model, self.pilot).plan(line, draw, faults)
+        raw = settings._to_value(load, line, faults, clocks)
+        if loads.latency:
+            raw["link"] = {**link_mapping(raw.get("link")), "latency": loads.latency}
+        return with_environment(raw, [*names, *loads.names, *own.names], self.scenario.raw)
+
+    def _sampler(self, rng: Random) -> Sampler:
+        pilot, scale_us = self.pilot, self.time_scale_us
+        # Drawn times are multiples of a grain that is small against the time scale and the latency.
+        finest_us = max(1, min(scale_us // 100, (pilot.latency_us or scale_us) // 10))
+        grain_us = 10 ** (len(str(finest_us)) - 1)  # rounded down to a power of ten
+        return Sampler(rng, grain_us)
+
+    def _draw_faults(self, load: Load, line: Timeline, *, aims_clients: bool = True) -> list[Fault]:
+        """Draw the crashes and network faults. ``aims_clients`` lets them change the load."""
+        scenario, pilot, model, draw = self.scenario, self.pilot, self.model, load.draw
         clients = [f"c{n + 1}" for n in range(load.clients)] if self._has_fallible_clients else []
         planner = FaultPlanner(
             model,
@@ -96,13 +148,13 @@ class AutoSettings:
             scenario.faults.faults,
             mid_step=not scenario.kinds.has_programs,
         )
-        faults = planner.plan(permanent_crash=needs.permanent_crash)
+        faults = planner.plan(permanent_crash=load.needs.permanent_crash)
         # The draws below come last, so that a seed's other faults and load do not depend on them.
         # They draw from copies of the stream, so they are independent of each other too.
-        faults = with_drawn_pause_order(scenario, faults, copy(rng))
+        faults = with_drawn_pause_order(scenario, faults, copy(draw.rng))
         if scenario.release.deposes_successors:
             successions = planner.plan_successions(draw.fork("successions"))
-            if any(isinstance(fault, Pause) for fault in successions):
+            if aims_clients and any(isinstance(fault, Pause) for fault in successions):
                 load.aim_at_paused_leader(line.pace_us)
             faults = with_interleaving(scenario, successions) or faults
         late_duplicates = []
@@ -111,17 +163,14 @@ class AutoSettings:
         faults += late_duplicates
         if self._may_replay and not late_duplicates:  # both bring old messages and restarts
             faults += planner.plan_replays(draw.fork("replays"))
-        short_load_draw = draw.fork("short load")
-        host = HostFaults(scenario, model, pilot)
-        clocks, faults = host.plan(line, draw, faults)
-        if seed is not None and is_fault_free(seed):
-            faults, clocks = [], {}
-        elif is_burst:
-            faults = host.plan_rewrite_crashes(line, draw, faults)
-        elif vary_load and may_shorten_load(load):
-            shorten_load(load, line, pilot, scale_us, short_load_draw)
+        return faults
+
+    def _to_value(
+        self, load: Load, line: Timeline, faults: list[Fault], clocks: dict[str, Any]
+    ) -> dict[str, Any]:
+        scenario = self.scenario
         raw = {key: value for key, value in scenario.raw.items() if key not in ("nemesis", "draw")}
-        if model.assumptions.fifo:
+        if self.model.assumptions.fifo:
             link = link_mapping(raw.get("link"))
             if not link.get("reorder"):
                 raw["link"] = {**link, "fifo": True}
@@ -129,7 +178,7 @@ class AutoSettings:
             **raw,
             **load.to_value(),
             **({"clocks": clocks} if clocks else {}),
-            "time_scale": format_duration(scale_us),
+            "time_scale": format_duration(self.time_scale_us),
             "faults": scenario.serialize_faults(*faults),
             "duration": format_duration(line.duration_us),
         }
@@ -272,13 +321,26 @@ class AutoNemesis:
         # A load that was replaced in Python is not in the file's data, which the variations edit.
         as_loaded = (scenario.traffic, scenario.workload) == (base.traffic, base.workload)
         settings = AutoSettings(drawn, self.pilot(scenario))
-        raw = settings.generate(Streams(seed)["auto-nemesis"], vary_load=as_loaded, seed=seed)
+        rng = Streams(seed)["auto-nemesis"]
+        if as_loaded and (environment := environment_of(base, seed)):
+            # An environment's times must suit the protocol, so it ignores a drawn time scale.
+            settings = replace(settings, scenario=_with_scale(drawn, base, environment))
+            raw = settings.generate_in(environment, rng)
+        else:
+            raw = settings.generate(rng, vary_load=as_loaded, seed=seed)
         concrete = read_with_draw(raw, scenario.source)
         kept = keep_replaced(base, scenario, concrete)
         faults, duration_us = concrete.faults, concrete.duration_us
         return replace(
             kept, faults=faults, duration_us=duration_us, nemesis=None, from_auto_nemesis=True
         )
+
+
+def _with_scale(drawn: Scenario, base: Scenario, environment: Environment) -> Scenario:
+    if not environment.may_change("time_scale"):
+        return drawn
+    raw = {**drawn.raw, "time_scale": base.raw.get("time_scale")}
+    return replace(drawn, raw=raw, time_scale_us=base.time_scale_us)
 
 
 def auto_settings(scenario: Scenario) -> AutoSettings:

@@ -34,6 +34,7 @@ from typing import Any
 
 from splitbrain.protocols.values import MS, SECOND, NodeId
 from splitbrain.scenarios.auto.fault_model import fault_model
+from splitbrain.scenarios.auto.small_clusters import working_sizes
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.command_executables import has_traced_commands
 from splitbrain.scenarios.runner import build, run_scenario
@@ -86,6 +87,8 @@ class Pilot:
         has_connections: Whether a program sent data over TCP.
         is_leader_fixed: Whether no other node took ``leader_role`` when its holder failed.
         is_leader_undeclared: Whether that role is a string that the protocol does not declare.
+        message_types: The class names of the messages that were sent.
+        small_sizes: The numbers of nodes to which an environment may reduce the cluster.
     """
 
     time_scale_us: int
@@ -106,6 +109,8 @@ class Pilot:
     has_connections: bool = False
     is_leader_fixed: bool = False
     is_leader_undeclared: bool = False
+    message_types: frozenset[str] = frozenset()
+    small_sizes: frozenset[int] = frozenset()
 
 
 def run_pilot(scenario: Scenario) -> Pilot:
@@ -162,6 +167,13 @@ def run_pilot(scenario: Scenario) -> Pilot:
         has_connections=scenario.kinds.has_asyncio and _has_tcp_data(events),
         is_leader_fixed=is_leader_fixed,
         is_leader_undeclared=leader_role not in ("", *scenario.kinds.roles),
+        message_types=frozenset(
+            _type_name(effect.get("value"))
+            for event in events
+            for effect in event.get("effects", ())
+            if "send" in effect
+        ),
+        small_sizes=working_sizes(scenario),
     )
 
 

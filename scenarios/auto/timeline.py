@@ -49,6 +49,11 @@ class Timeline:
     heal_us: int
     duration_us: int
 
+    def postponed(self, by_us: int) -> Timeline:
+        """Return the same phases, after a longer time without faults."""
+        start_us, heal_us = self.start_us + by_us, self.heal_us + by_us
+        return Timeline(self.pace_us, start_us, heal_us, self.duration_us + by_us)
+
 
 def draw_timeline(load: Load, pilot: Pilot, scale_us: int, *, vary_load: bool) -> Timeline:
     """Draw the phases of a run and, in most seeds with ``vary_load``, fit ``load`` to them."""

@@ -28,7 +28,8 @@ draw:
   bundled_aimed_cases:
     one_of:
       - {}
-      - needs: {parameters.pay: null}  # after random payments, a node may rightly refuse to pay
+      - case: scripted payments
+        needs: {parameters.pay: null}  # after random payments, a node may rightly refuse to pay
         workload+:
           - {at: 10ms, every: 60ms, times: 30, node: n1, invoke: Pay, with: {to: n2, amount: 3}}
           - {at: 40ms, every: 90ms, times: 20, node: n2, invoke: Pay, with: {to: n1, amount: 2}}

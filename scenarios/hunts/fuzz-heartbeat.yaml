@@ -134,6 +134,7 @@ draw:
         faults.5: {at: 61s, crash: n3}
         checks.7: {strong-completeness: {detector: fixed, bound: 3100ms}}
   bundled_dealing: {except: []}  # consecutive seeds try every value of each entry
+  bundled_environments: {except: []}
   bundled_aimed_cases:  # applied last; scenarios/reading/aimed_cases.py explains them
     one_of:
       - {}
@@ -144,10 +145,12 @@ draw:
       - {}
       - {}
       # n1's clock jumps after n2 has crashed, and before n1 suspects it.
-      - faults+: [{at: 6100ms, clock_step: n1, by: -1h, optional: true}]
+      - case: clock set back before a suspicion
+        faults+: [{at: 6100ms, clock_step: n1, by: -1h, optional: true}]
         needs: {checks.6.timely-detection.detector: deadline}
       # The guard would take a jump forwards for a pause, and rightly postpone the suspicion.
-      - faults+: [{at: 6100ms, clock_step: n1, by: 1h, optional: true}]
+      - case: clock set forward before a suspicion
+        faults+: [{at: 6100ms, clock_step: n1, by: 1h, optional: true}]
         needs: {checks.6.timely-detection.detector: deadline, parameters.max_local_pause: null}
         checks.0.timely-detection.pause_guard: 0s
         checks.1.timely-detection.pause_guard: 0s
@@ -157,7 +160,8 @@ draw:
         checks.5.timely-detection.pause_guard: 0s
         checks.6.timely-detection.pause_guard: 0s
       # An outage of at least 150 intervals, after which the estimators start afresh.
-      - faults+: [{at: 72s, for: 150s, partition: {isolate: n1}, optional: true}]
+      - case: long outage
+        faults+: [{at: 72s, for: 150s, partition: {isolate: n1}, optional: true}]
         needs: {duration: 235s}
         nemesis: null
         nodes: 3

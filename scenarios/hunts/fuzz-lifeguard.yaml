@@ -108,11 +108,13 @@ draw:
   bundled_aimed_cases:
     one_of: [
       {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {},
-      {needs: {nodes: 64, nemesis: null, workload: [], faults: [{at: 2s, crash: n3}], duration: 28s,
+      {case: large group,
+       needs: {nodes: 64, nemesis: null, workload: [], faults: [{at: 2s, crash: n3}], duration: 28s,
                parameters.retransmit_multiplier: 4},  # with less, gossip may miss a member
        parameters.exchange: null, parameters.suspicion: 4, parameters.outside: [],
        checks.0: {eventually-perfect: {bound: 25s}}}]
   bundled_dealing: {except: []}  # consecutive seeds try every value of each entry
+  bundled_environments: {except: [workload]}  # joining and leaving are no load
 checks:
   - eventually-perfect: {bound: 38s}
   - finally: {that: "splitbrain.protocols.membership.swim:all_agree"}

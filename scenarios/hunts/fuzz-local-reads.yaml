@@ -32,9 +32,9 @@ draw:
   link.latency: [1ms..3ms, 1ms..15ms]
   bundled_aimed_cases:  # a class that sets its own order owes only that order's model
     one_of:
-      - {needs: {parameters.order: total}, checks+: [sequential]}
-      - {needs: {parameters.order: causal}, checks+: [causal]}
-      - {needs: {parameters.order: fifo}, checks+: [pram]}
+      - {case: total order, needs: {parameters.order: total}, checks+: [sequential]}
+      - {case: causal order, needs: {parameters.order: causal}, checks+: [causal]}
+      - {case: fifo order, needs: {parameters.order: fifo}, checks+: [pram]}
   bundled_dealing: {except: []}  # consecutive seeds try every value of each entry
 checks:
   - finally: {that: "splitbrain.protocols.replication.local_reads:all_have_the_writes"}

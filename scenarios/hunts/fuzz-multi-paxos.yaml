@@ -45,12 +45,14 @@ draw:
     - [{at: 0s, until: 2500ms, link: all, loss: 25%, optional: true}]
     - [{at: 0s, until: 2500ms, link: [c1, c2], duplicate: 20%, duplicate_by: 500ms, optional: true}]
   bundled_dealing: {except: []}  # consecutive seeds try every value of each entry
+  bundled_environments: {except: []}
   bundled_aimed_cases:  # applied last; scenarios/reading/aimed_cases.py explains them
     one_of:
       - {}
       - {}
       # Leaders are replaced while their clients, which share one key, can still reach them.
-      - faults+:
+      - case: reads from a replaced leader
+        faults+:
           - {at: 500ms, every: 500ms, repeat: 4, for: 350ms, partition: {isolate: leader},
              optional: true}
         needs: {traffic.machine: kv}
@@ -60,7 +62,8 @@ draw:
         traffic.think: 1ms..60ms
         traffic.client.timeout: 60ms
       # A leader fails just after it has answered, so its successor must first recover that slot.
-      - faults+:
+      - case: leader fails after an answer
+        faults+:
           - {at: 500ms, until: 2500ms, after: {sends: Response, skip: 10}, repeat: 5, for: 200ms,
              crash: trigger, optional: true}
         needs: {traffic.machine: kv}

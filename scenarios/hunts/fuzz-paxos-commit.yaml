@@ -23,7 +23,7 @@ draw:
   link.loss: 0%..10%
   bundled_dealing: {except: []}  # consecutive seeds try every value of each entry
   bundled_aimed_cases:  # only without faults must a transaction commit if all vote yes (AC4)
-    one_of: [{}, {}, {}, {}, {}, {}, {}, {}, {}, {nemesis: null, link.loss: 0%}]
+    one_of: [{}, {}, {}, {}, {}, {}, {}, {}, {}, {case: no faults, nemesis: null, link.loss: 0%}]
 workload:
   # Before the nemesis starts, writes and reads of them, so that a lost write is noticed.
   - {at: 10ms, every: 200ms, times: 4, node: n2, invoke: Transact,

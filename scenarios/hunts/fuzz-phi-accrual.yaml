@@ -58,6 +58,7 @@ draw:
       - faults.3: {at: 40s, clock_step: {random: 1}, by: 1h, optional: true}
       - faults.3: {at: 40s, clock_step: {random: 1}, by: -1h, optional: true}
   bundled_dealing: {except: []}  # consecutive seeds try every value of each entry
+  bundled_environments: {except: []}
   bundled_aimed_cases:  # applied last; scenarios/reading/aimed_cases.py explains them
     one_of:
       - {}
@@ -67,9 +68,11 @@ draw:
       - {}
       - {}
       # n1's clock jumps after n2 has crashed, and before n1 suspects it.
-      - faults+: [{at: 6100ms, clock_step: n1, by: -1h, optional: true}]
+      - case: clock set back before a suspicion
+        faults+: [{at: 6100ms, clock_step: n1, by: -1h, optional: true}]
       # The guard would take a jump forwards for a pause, and rightly postpone the suspicion.
-      - faults+: [{at: 6100ms, clock_step: n1, by: 1h, optional: true}]
+      - case: clock set forward before a suspicion
+        faults+: [{at: 6100ms, clock_step: n1, by: 1h, optional: true}]
         needs: {parameters.max_local_pause: null}
         checks.0.timely-detection.pause_guard: 0s
         checks.1.timely-detection.pause_guard: 0s

@@ -165,6 +165,7 @@ draw:
   bundled_off:  # for `--set draw.membership=off`; the lasting faults need the defaults written out
     membership: {workload.4.times: 1, parameters.learners: [], parameters.voters: null}
   bundled_dealing: {except: []}
+  bundled_environments: {except: []}
   # The three entries below override the draws above; see scenarios/reading/aimed_cases.py. A seed
   # combines their cases unless one needs what another changes. Temporary faults end by about 3s,
   # which `progress` counts on. `nemesis: null` is for a sequence that other faults would break up.
@@ -179,7 +180,8 @@ draw:
     one_of:
       # The leader dies just after a promotion. Its successor needs the vote of the new voter, which
       # still takes itself for a learner.
-      - needs: {nodes: 4, parameters.learners: [n3], workload.5.times: 11, traffic.pinned: false,
+      - case: leader dies after a promotion
+        needs: {nodes: 4, parameters.learners: [n3], workload.5.times: 11, traffic.pinned: false,
                 assumptions.crashes: recover, checks.recovers.tolerates: auto}
         parameters.catch_up_rounds: 0
         faults+:
@@ -187,7 +189,8 @@ draw:
           - {at: 0s, after: {observes: ConfigurationChanged, within: 3s}, crash: trigger,
              optional: true}
       # A server is dead, and each step of a joint change is left to another leader.
-      - needs: {nodes: 5, workload.2.times: 7, workload.7.times: 11, assumptions.crashes: recover,
+      - case: joint change under several leaders
+        needs: {nodes: 5, workload.2.times: 7, workload.7.times: 11, assumptions.crashes: recover,
                 traffic.pinned: false, checks.recovers.tolerates: auto}
         workload.4.times: 1
         faults+:
@@ -195,7 +198,8 @@ draw:
           - {at: 0s, until: 2800ms, after: {observes: ConfigurationChanged, node: leader},
              repeat: all, for: 250ms, partition: {isolate: trigger}, optional: true}
       # The leader reaches only learners, and then promotes them. They must not form its quorum.
-      - needs: {nodes: 5, parameters.learners: [n1, n2], workload.7.times: 3}
+      - case: leader reaches only learners
+        needs: {nodes: 5, parameters.learners: [n1, n2], workload.7.times: 3}
         workload.7.every: 1400ms
         workload.7.with.changes: [{learner: n3}, {add: n1}, {add: n2}]
         parameters.check_quorum: false
@@ -203,7 +207,8 @@ draw:
           - {at: 500ms, every: 650ms, repeat: 3, for: 500ms, partition: [[leader, n1, n2]],
              optional: true}
       # One of two voters is demoted while they are apart, and may have the only log that can win.
-      - needs: {parameters.voters: [n1, n2], workload.1.times: 5, workload.3.times: 4,
+      - case: demotion of one of two voters
+        needs: {parameters.voters: [n1, n2], workload.1.times: 5, workload.3.times: 4,
                 workload.7.times: 11}
         workload.1.every: 600ms
         workload.3.every: 900ms
@@ -215,7 +220,8 @@ draw:
           - {at: 599ms, every: 600ms, repeat: 4, for: 250ms, partition: {isolate: leader},
              optional: true}
       # Two successive leaders each begin a change that only one half of the cluster hears of.
-      - needs: {nodes: 4, workload.0.times: 2, workload.1.times: 60, nemesis: null, duration: 9s,
+      - case: two concurrent changes
+        needs: {nodes: 4, workload.0.times: 2, workload.1.times: 60, nemesis: null, duration: 9s,
                 assumptions.crashes: stop}  # which keeps out the cases with restarts
         workload.0.node: n1
         workload.0.every: 610ms
@@ -240,7 +246,8 @@ draw:
       - {}
       - {}
       # The leader hears only from a learner, for good. It must step down to let the voters elect.
-      - needs:
+      - case: leader hears only a learner
+        needs:
           nodes: 4
           parameters.learners: [n4]
           parameters.pre_vote: true
@@ -273,15 +280,18 @@ draw:
       traffic.client.timeout: 200ms
     one_of:
       # The leader dies, and its successor must repair the other logs without it.
-      - faults+:
+      - case: leader dies
+        faults+:
           - {at: 1500ms, after: {sends: AppendEntries}, crash: trigger, optional: true}
       # Two of five servers die, so that every quorum needs all the others.
-      - needs: {nodes: 5}
+      - case: two of five die
+        needs: {nodes: 5}
         faults+:
           - {at: 600ms, crash: {random: 1}, optional: true}
           - {at: 2s, crash: {random: 1}, optional: true}
       # The leader is cut off, but the clients still reach it.
-      - faults+:
+      - case: leader stays cut off
+        faults+:
           - {at: 1s, after: {sends: AppendEntries}, partition: {isolate: trigger}, optional: true}
         needs:
           parameters.max_uncommitted: 0
@@ -289,7 +299,8 @@ draw:
           checks.4:
             finally: {that: "splitbrain.protocols.consensus.raft.invariants:majority_converged"}
       # The leader hears nothing, while its heartbeats keep the others from replacing it.
-      - faults+:
+      - case: leader stays deaf
+        faults+:
           - {at: 2s, after: {receives: AppendReply, node: leader},
              partition: {from: all, to: trigger}, optional: true}
         needs:
@@ -299,7 +310,8 @@ draw:
           checks.4:
             finally: {that: "splitbrain.protocols.consensus.raft.invariants:majority_converged"}
       # Some servers lose the leader, but can still disturb one of its followers.
-      - faults+:
+      - case: lasting bridge
+        faults+:
           - {at: 1500ms, partition: {bridge: {role: follower, random: 1}}, optional: true}
         needs:
           parameters.pre_vote: true
@@ -308,7 +320,8 @@ draw:
           checks.4:
             finally: {that: "splitbrain.protocols.consensus.raft.invariants:majority_converged"}
       # An outage of a hundred election timeouts outlasts a limit on retries, and grows a backoff.
-      - needs: {nodes: 3, duration: 20s, parameters.max_uncommitted: 0}
+      - case: long outage
+        needs: {nodes: 3, duration: 20s, parameters.max_uncommitted: 0}
         faults+:
           - {at: 1s, until: 20s, partition: {isolate: n3}, optional: true}
           - {at: 7500ms, until: 20s, partition: {isolate: all}, optional: true}
@@ -320,7 +333,8 @@ draw:
   bundled_aimed_cases:
     one_of:
       # Crashes tear the writes of a term with its vote, and of a snapshot with its log.
-      - assumptions.crashes: recover
+      - case: torn writes
+        assumptions.crashes: recover
         parameters.snapshot_every: 1
         parameters.trailing: 0
         parameters.chunk: 1000
@@ -343,7 +357,8 @@ draw:
              crash: trigger, escape: 0, optional: true}
       # The sender of a snapshot restarts during the transfer, and later its receiver. That comes
       # last, because a new leader would begin a stuck transfer again.
-      - assumptions.crashes: recover
+      - case: restarts during a snapshot's transfer
+        assumptions.crashes: recover
         parameters.snapshot_every: 2
         parameters.trailing: 0
         parameters.chunk: 1
@@ -358,7 +373,8 @@ draw:
              crash: trigger, optional: true}
       # Whole snapshots and clients' requests come again, after the servers have moved on, and after
       # they have restored their sessions from a snapshot.
-      - needs: {traffic.client.network-duplicates: true}
+      - case: late snapshots and requests
+        needs: {traffic.client.network-duplicates: true}
         assumptions.crashes: recover
         assumptions.duplicates: true
         traffic.client.deadline: null
@@ -377,7 +393,8 @@ draw:
           - {at: 1700ms, for: 1ms, crash: all, optional: true}
       # Some clients go on reading from a leader that is cut off, while others write to the next.
       # The servers that granted its lease restart.
-      - needs: {parameters.reads: lease, parameters.sticky_leader: true, faults.3.by: 1ms,
+      - case: reads from a deposed lease holder
+        needs: {parameters.reads: lease, parameters.sticky_leader: true, faults.3.by: 1ms,
                 nemesis: null, duration: 9s}
         assumptions.crashes: recover
         nodes: 5  # so that the others can elect a leader, even if some are dead or do not vote
@@ -394,7 +411,8 @@ draw:
              optional: true}
           - {at: 610ms, every: 800ms, repeat: 3, for: 1ms, crash: follower, optional: true}
       # Two disks hang, and then all servers lose power, and with it their pending writes.
-      - needs: {nemesis: null, duration: 9s}
+      - case: power loss with hanging disks
+        needs: {nemesis: null, duration: 9s}
         assumptions.crashes: recover
         nodes: 3
         faults.4.until: 1ms  # a torn write would save all earlier ones
@@ -405,7 +423,8 @@ draw:
              fault: slow, delay: 1h, optional: true}
           - {at: 850ms, every: 700ms, repeat: 4, for: 50ms, crash: all, optional: true}
       # Clients stay with followers that lag and restart, and that get old read indexes again.
-      - needs: {traffic.pinned: true, parameters.forward: true, parameters.voters: null,
+      - case: reads from lagging followers
+        needs: {traffic.pinned: true, parameters.forward: true, parameters.voters: null,
                 workload.0.times: 1, workload.2.times: 1, assumptions.crashes: recover}
         parameters.follower_reads: true
         traffic.clients: 4
@@ -422,7 +441,8 @@ draw:
              does: delay, by: 60ms, times: all, optional: true}
           - {at: 400ms, every: 300ms, repeat: 8, for: 1ms, crash: n2, optional: true}
       # A deposed leader has the longest log, of entries that it could not commit, and stands again.
-      - needs: {workload.0.times: 1, workload.1.times: 1, workload.2.times: 1, workload.3.times: 1,
+      - case: deposed leader with the longest log
+        needs: {workload.0.times: 1, workload.1.times: 1, workload.2.times: 1, workload.3.times: 1,
                 parameters.learners: [], parameters.voters: null, nemesis: null, duration: 9s}
         assumptions.crashes: recover
         nodes: 3
@@ -441,7 +461,8 @@ draw:
              optional: true}
           - {at: 900ms, every: 900ms, repeat: 3, for: 1ms, crash: all, optional: true}
       # Each new leader is cut off while its first entries are on their way (figure 8).
-      - faults+:
+      - case: figure 8
+        faults+:
           - {at: 0s, until: 2500ms, after: {observes: BecameLeader, skip: 1, delay: 15ms},
              repeat: all, for: 300ms, partition: {minority: trigger}, optional: true}
       - {}

@@ -57,6 +57,7 @@ draw:
         faults: [{at: 3600ms, clock_step: {random: 1}, by: -1h}]
         workload.1.at: 5500ms  # after the first rumor has gone cold
   bundled_dealing: {except: []}  # consecutive seeds try every value of each entry
+  bundled_environments: {except: []}
   bundled_aimed_cases:  # applied last; scenarios/reading/aimed_cases.py explains them
     one_of:
       - {}
@@ -69,7 +70,8 @@ draw:
       - {}
       - {}
       # The first publisher is cut off for 300 cycles, which only a rumor that stays hot survives.
-      - faults+: [{at: 400ms, for: 45s, partition: {isolate: n1}, optional: true}]
+      - case: publisher cut off for long
+        faults+: [{at: 400ms, for: 45s, partition: {isolate: n1}, optional: true}]
         needs: {parameters.k: null, checks.0: {delivered-to-all: {bound: 6s}}, duration: 53s}
         nemesis: null
         nodes: 5

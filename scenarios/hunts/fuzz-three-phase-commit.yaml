@@ -45,7 +45,7 @@ draw:
         nemesis.heal_at: 22s
   bundled_dealing: {except: []}  # consecutive seeds try every value of each entry
   bundled_aimed_cases:  # only without faults must a transaction commit if all vote yes (AC4)
-    one_of: [{}, {}, {}, {}, {}, {}, {}, {}, {}, {nemesis: null, faults: []}]
+    one_of: [{}, {}, {}, {}, {}, {}, {}, {}, {}, {case: no faults, nemesis: null, faults: []}]
 workload:
   # Before any fault, a write and a read of it, so that a lost write is noticed in every seed.
   - {at: 10ms, node: n1, invoke: Transact, with: {write: {n2/x: 0, n3/y: 0}}}

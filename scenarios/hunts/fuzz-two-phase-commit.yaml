@@ -55,6 +55,7 @@ draw:
   bundled_commit_without_faults:  # AC4 needs such seeds; the loader skips this name for old releases
     one_of: [{}, {}, {}, {}, {}, {}, {}, {}, {}, {nemesis: null}]
   bundled_dealing: {except: []}  # consecutive seeds try every value of each entry
+  bundled_environments: {except: []}
   bundled_aimed_cases:  # applied last; scenarios/reading/aimed_cases.py explains them
     one_of:
       - {}
@@ -65,7 +66,8 @@ draw:
       - {}
       - {}
       # The coordinator is cut off, or down, for 600 inquiries, just as it announces a decision.
-      - faults+:
+      - case: coordinator cut off for long
+        faults+:
           - {at: 0s, until: 2m, after: {sends: Decide, node: n1}, partition: {isolate: trigger},
              optional: true}
         needs:
@@ -81,7 +83,8 @@ draw:
         assumptions: null
         parameters.inquire: 200ms
         parameters.resend: 400ms
-      - faults+:
+      - case: coordinator down for long
+        faults+:
           - {at: 0s, until: 2m, after: {sends: Decide, node: n1}, crash: trigger, escape: 0,
              optional: true}
         needs:
@@ -98,22 +101,26 @@ draw:
         parameters.inquire: 200ms
         parameters.resend: 400ms
       # For a while, votes arrive in the instant of the timeout, or just before or after it.
-      - faults+: [{at: 300ms, until: 1500ms, link: all, delay: 18ms, optional: true}]
+      - case: votes exactly at the timeout
+        faults+: [{at: 300ms, until: 1500ms, link: all, delay: 18ms, optional: true}]
         needs: {parameters.vote_timeout: 40ms, link.latency: 2ms}
         random_ties: true
         disk: null
         clocks: null
-      - faults+: [{at: 300ms, until: 1500ms, link: all, delay: 16ms, optional: true}]
+      - case: votes near the timeout
+        faults+: [{at: 300ms, until: 1500ms, link: all, delay: 16ms, optional: true}]
         needs: {parameters.vote_timeout: 40ms, link.latency: 1ms..6ms}
         clocks: null
       # Coordinators crash after their first Prepare. If that leaves no trace, commit is presumed.
-      - faults+:
+      - case: crash after the first Prepare
+        faults+:
           - {at: 100ms, after: {sends: Prepare, within: 2s}, repeat: 4, for: 50ms, crash: trigger,
              escape: 1, optional: true}
         needs: {parameters.presume: commit}
         assumptions: null
       # A transaction writes two keys of one shard, and others use only one of them.
-      - workload+:
+      - case: two keys of one shard
+        workload+:
           - {at: 120ms, every: 210ms, times: 12, node: {random: 1}, invoke: Transact,
              with: {write: {n1/x: "e{i}", n2/w: "e{i}", n2/y: "e{i}"}}}
           - {at: 130ms, every: 310ms, times: 8, node: {random: 1}, invoke: Transact,
@@ -121,7 +128,8 @@ draw:
           - {at: 140ms, every: 330ms, times: 8, node: {random: 1}, invoke: Transact,
              with: {read: [n1/a, n1/c, n2/w, n2/y]}}
       # A wall clock jumps while its node is in doubt.
-      - faults+:
+      - case: clock jump in doubt
+        faults+:
           - {at: 100ms, after: {sends: Vote, skip: 4}, clock_step: trigger, by: 1h, optional: true}
           - {at: 400ms, after: {sends: Vote}, clock_step: trigger, by: -2h, optional: true}
 nemesis: auto

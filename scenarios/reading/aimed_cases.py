@@ -7,7 +7,8 @@ them all at once, after the other entries have been drawn, and appends the parti
     bundled_aimed_cases:
       one_of:
         - {}
-        - faults+: [{at: 1s, for: 500ms, partition: {isolate: leader}, optional: true}]
+        - case: deposed leader with a lease
+          faults+: [{at: 1s, for: 500ms, partition: {isolate: leader}, optional: true}]
           needs: {parameters.reads: lease, parameters.check_quorum: false}
           traffic.keys: 1
 
@@ -20,6 +21,9 @@ add a fault that the assumptions rule out.
 Beside ``one_of``, the key ``every_case`` may hold the settings and needs that the cases share.
 In a case, ``lengthen: {PATH: 1s}`` adds to a duration, whichever value the seed drew for it.
 ``checks-: [ID]`` leaves a check out.
+
+We add no more such cases, because each finds little but the bug that it was written for; see
+:mod:`splitbrain.scenarios.reading.environments`.
 """
 
 from __future__ import annotations

@@ -15,6 +15,7 @@ from dataclasses import dataclass
 from fractions import Fraction
 from typing import Any
 
+from splitbrain.scenarios.model import ENVIRONMENTS
 from splitbrain.sim.units import format_duration, parse_duration, parse_probability
 from splitbrain.sim.validation import FieldError, Path, parse_each, parse_each_value
 
@@ -42,6 +43,7 @@ DEALING = "bundled_dealing"
 WHEN_OFF = "bundled_off"
 """``{NAME: settings}``: what ``draw.NAME=off`` sets besides the entry's first alternative."""
 
+_CASE_NAME = "case"  # the name of an aimed case, which is only for the reader of the file
 _MIN_STEPS = 10
 _PER_PERCENT = 10**6  # a percentage is stored as an integer, in millionths of a percent
 _FORMS = "a list of choices such as [3, 5], a range such as 10ms..50ms, or {one_of: [...]}"
@@ -145,6 +147,11 @@ def _parse_entry(name: str, value: object) -> Dimension | None:
             case {"except": [*_]}:
                 return None
         raise FieldError(value, "{except: [...]}, with the names of the entries not to deal")
+    if name == ENVIRONMENTS:
+        match value:
+            case {"except": [*words]} | {"names": [*words]} if all(type(w) is str for w in words):
+                return None
+        raise FieldError(value, "{except: [...]}, with the paths that no environment changes")
     if name == WHEN_OFF:
         if isinstance(value, Mapping) and all(isinstance(one, Mapping) for one in value.values()):
             return None
@@ -155,7 +162,13 @@ def _parse_entry(name: str, value: object) -> Dimension | None:
     if name in AIMED_ENTRIES and not _has_aimed_cases(dimension):
         allowed = f"{{one_of: [...]}}, in which {NEEDS} is a mapping, and appended items are a list"
         raise FieldError(value, allowed)
-    return dimension
+    return _without_case_names(dimension) if name in AIMED_ENTRIES else dimension
+
+
+def _without_case_names(entry: Dimension) -> Choices:
+    cases = (entry[index] for index in range(len(entry)))
+    unnamed = ({key: one for key, one in case.items() if key != _CASE_NAME} for case in cases)
+    return Choices(tuple(unnamed), grouped=True)
 
 
 def _with_shared_settings(entry: object) -> object:

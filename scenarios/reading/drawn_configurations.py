@@ -19,7 +19,8 @@ If none agrees, they choose among all, and the override replaces that one settin
 ``draw.NAME=off`` gives every seed an entry's first alternative. ``draw.NAME=null`` removes the
 entry instead, so its settings keep the values that the rest of the file gives them.
 
-The bundled ``fuzz-*`` scenarios also have `aimed_cases`, and their values are `dealt`.
+The bundled ``fuzz-*`` scenarios also have `aimed_cases` and `environments`, and their values are
+`dealt`.
 """
 
 from __future__ import annotations
@@ -40,12 +41,14 @@ from splitbrain.scenarios.reading.dealing import dealt
 from splitbrain.scenarios.reading.draw_syntax import (
     AIMED_ENTRIES,
     DEALING,
+    SUBCLASS_SLACK,
     Choices,
     Dimension,
     Range,
     Settings,
     parse_draw,
 )
+from splitbrain.scenarios.reading.environments import Environment, environment_of
 from splitbrain.scenarios.reading.errors import Problem, ScenarioError
 from splitbrain.scenarios.reading.former_entries import has_entry
 from splitbrain.scenarios.reading.overrides import format_settings
@@ -153,7 +156,7 @@ class _ConfigurationSpace:
     aimed: Mapping[str, Dimension]  # the entries with aimed cases, which come after `dimensions`
     switched_off: set[str]  # the operations that no seed is to call
     # A cache of concrete scenarios, by the index of each entry's value. None disables it.
-    known: dict[tuple[int, ...], Scenario] | None
+    known: dict[tuple[int | None, ...], Scenario] | None
 
     def draw(self, scenario: Scenario, seed: int) -> Scenario:
         """Choose the randomized settings for ``seed``, and return a scenario with those values.
@@ -162,11 +165,14 @@ class _ConfigurationSpace:
         """
         entries = {**self.dimensions, **self.aimed}
         indexes = {name: self._choose(name, len(entry), seed) for name, entry in entries.items()}
-        choices = tuple(indexes.values())
+        if environment := environment_of(self.base, seed):
+            indexes = self._in_environment(indexes, environment)
+        choices = tuple(indexes.get(name) for name in entries)
         if self.known is not None and choices in self.known:
             return keep_replaced(self.base, scenario, self.known[choices])
-        settings = _merge(entry[indexes[name]] for name, entry in self.dimensions.items())
-        cases = {name: AimedCase.parse(entry[indexes[name]]) for name, entry in self.aimed.items()}
+        chosen = {name: entries[name][index] for name, index in indexes.items()}
+        settings = _merge(chosen[name] for name in self.dimensions if name in chosen)
+        cases = {name: AimedCase.parse(chosen[name]) for name in self.aimed if name in chosen}
         try:
             concrete = self._read(with_values({**self.base.raw, "draw": None}, settings), cases)
         except FieldError as error:
@@ -182,6 +188,18 @@ class _ConfigurationSpace:
         if self.known is not None:
             self.known[choices] = concrete
         return keep_replaced(self.base, scenario, concrete)
+
+    def _in_environment(self, indexes: dict[str, int], environment: Environment) -> dict[str, int]:
+        """Leave out the aimed cases, and the options that an environment keeps at their default."""
+        # The slack is no situation, but part of a subclass's checks.
+        kept = {name: indexes[name] for name in self.aimed if name == SUBCLASS_SLACK}
+        for name, dimension in self.dimensions.items():
+            paths = [".".join(map(str, path)) for path in self._paths[name]]
+            if not environment.skips_draw_of(paths):
+                kept[name] = indexes[name]
+            elif isinstance(dimension, Choices):  # a range's lowest value is not its default
+                kept[name] = 0
+        return kept
 
     def _choose(self, name: str, count: int, seed: int) -> int:
         """Return which of an entry's ``count`` values ``seed`` gets."""

@@ -8,7 +8,7 @@ from contextlib import suppress
 from copy import deepcopy
 from typing import Any
 
-from splitbrain.scenarios.model import ENDS_EARLY
+from splitbrain.scenarios.model import ENDS_EARLY, ENVIRONMENTS
 from splitbrain.scenarios.process.parameter_types import given_twice
 from splitbrain.scenarios.reading.aimed_cases import AimedCase, apart_from
 from splitbrain.scenarios.reading.draw_syntax import (
@@ -21,6 +21,7 @@ from splitbrain.scenarios.reading.draw_syntax import (
     Settings,
     parse_draw,
 )
+from splitbrain.scenarios.reading.environments import with_fixed_paths
 from splitbrain.scenarios.reading.errors import Problem, ScenarioError
 from splitbrain.scenarios.reading.former_entries import without_later_entries
 from splitbrain.scenarios.reading.graphs import names_graph, without_node_ids
@@ -149,7 +150,7 @@ def _switch_off(raw: Raw, path: str) -> Raw:
     """Apply ``draw.NAME=off``: give every seed the entry's first, and so simplest, alternative."""
     name = _entry_name(raw, path)
     entries = _entries(raw)
-    if name in (*AIMED_ENTRIES, DEALING):  # an old release has none, which is no error
+    if name in (*AIMED_ENTRIES, DEALING, ENVIRONMENTS):  # an old release has none: no error
         return _with_entry(raw, name, None) if name in entries else raw
     dimensions = parse_draw(entries)
     if not dimensions:
@@ -189,6 +190,8 @@ def _with_own_entry(raw: Raw, path: str, entry: object) -> Raw:
 def _with_yielding_cases(raw: Raw, path: str, values: Sequence[Settings]) -> Raw:
     """Make all that the user did not write in ``draw`` give way to the user's ``values``."""
     entries = _entries(raw)
+    if entries.get(ENVIRONMENTS):
+        raw = with_fixed_paths(raw, [path])
     for name in AIMED_ENTRIES:
         if entries.get(name):
             entry = parse_draw({name: entries[name]})[name]
@@ -254,7 +257,8 @@ def _pin_entry(raw: Raw, name: str, dimension: Dimension, path: str, value: Any)
             for drawn, setting in remaining[0].items()
             if all(drawn in alternative for alternative in remaining)
         }
-        raw = with_values(raw, common_settings)
+        # The entry's other settings were chosen to suit the alternatives that remain.
+        raw = with_fixed_paths(with_values(raw, common_settings), dimension.paths)
     return _with_entry(raw, name, {"one_of": remaining})
 
 

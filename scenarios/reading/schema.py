@@ -14,7 +14,7 @@ from splitbrain.scenarios.checks.definition import Check
 from splitbrain.scenarios.checks.histories import SEQUENTIAL_MODELS
 from splitbrain.scenarios.checks.metrics import METRICS
 from splitbrain.scenarios.checks.registry import CHECKS
-from splitbrain.scenarios.model import AUTO, UNKNOWN_BOUND
+from splitbrain.scenarios.model import AUTO, ENVIRONMENTS, UNKNOWN_BOUND
 from splitbrain.scenarios.process.class_loading import Protocol
 from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
 from splitbrain.scenarios.process.node_kinds import NAME as KIND
@@ -204,7 +204,7 @@ def _draw() -> Schema:
     # A range such as "3..7" or "10ms..50ms".
     span = {**_STRING, "pattern": r"[0-9][\s\S]*\.\.[\s\S]*[0-9]"}
     group = _mapping({"one_of": _list({"type": "object"}, minItems=1)})
-    internal = (DEALING, WHEN_OFF, *AIMED_ENTRIES)
+    internal = (DEALING, WHEN_OFF, ENVIRONMENTS, *AIMED_ENTRIES)
     return {
         "type": "object",
         "properties": dict.fromkeys(internal, _any({"type": "object"}, _NULL)),

@@ -23,7 +23,7 @@ def switched_off_operations(base: Scenario) -> set[str]:
     is_bundled = WHEN_OFF in (base.raw.get("draw") or ())
     if not (is_bundled and has_entry(base.release, WHEN_OFF)):
         return set()
-    called = {item.invoke for item in base.workload if not _is_off(item)}
+    called = {item.invoke for item in base.workload if not is_off(item)}
     return {item.invoke for item in base.workload} - called
 
 
@@ -40,11 +40,12 @@ def data_without_calls(concrete: Scenario, operations: Collection[str]) -> Raw:
     uncalled = {
         f"workload.{index}.times": 0
         for index, item in enumerate(concrete.workload)
-        if item.invoke in operations and _is_off(item)
+        if item.invoke in operations and is_off(item)
     }
     return with_values(concrete.raw, uncalled)
 
 
-def _is_off(item: WorkItem) -> bool:
+def is_off(item: WorkItem) -> bool:
+    """Return whether a workload entry is switched off."""
     # A call that the user wants at time 0 has no `every`.
     return item.optional and item.every_us > 0 and item.at_us == 0 and item.times <= 1

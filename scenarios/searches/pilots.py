@@ -39,6 +39,7 @@ def system_changes(raw: Raw, changes: Mapping[str, Any], release: Release) -> Ra
 def measure_scale_us(raw: Raw, changes: Mapping[str, Any], release: Release) -> int:
     """Measure the time scale, in a scenario whose data ``raw`` has `DEFAULT_SCALE_US`."""
     unscaled = {**raw, "time_scale": None, "duration": format_duration(MAX_DURATION_US)}
+    unscaled["draw"] = None  # its environments would cost pilots of their own
     pilot = auto_settings(_read(with_overrides(unscaled, system_changes(raw, changes, release))))
     has_timeout = bool(pilot.pilot.timer_us or pilot.pilot.recovery_us)
     if has_timeout or not release.adapts_portable_files:

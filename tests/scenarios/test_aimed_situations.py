@@ -177,9 +177,9 @@ class Patient(PushHeartbeat):
     detectors = (("patient", FixedTimeout(4 * sb.SECOND)),)
 
 
-def first_seeds(cls):
+def first_seeds(cls, count=10):
     scenario = detector_scenario(cls)
-    return [scenario.for_seed(seed) for seed in range(1, 11)]
+    return [scenario.for_seed(seed) for seed in range(1, count + 1)]
 
 
 def test_no_case_replaces_the_pause_guard_of_a_class():
@@ -188,5 +188,5 @@ def test_no_case_replaces_the_pause_guard_of_a_class():
 
 
 def test_class_with_its_own_estimators_gets_the_clock_steps_too():
-    added = [one.drawn.get("faults.6", {}) for one in first_seeds(Patient)]
-    assert sum("clock_step" in fault for fault in added) == 2
+    added = [one.drawn.get("faults.6", {}) for one in first_seeds(Patient, 30)]
+    assert len({fault["by"] for fault in added if "clock_step" in fault}) == 2  # back and forward

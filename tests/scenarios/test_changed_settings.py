@@ -32,7 +32,7 @@ def test_what_an_automatic_nemesis_generates_is_one_change():
 @pytest.mark.moderate
 def test_value_that_a_seed_draws_inside_a_list_is_no_change():
     scenario = load("fuzz-two-phase-commit")
-    stored = [scenario.for_seed(seed).raw for seed in (1, 2)]
+    stored = [scenario.for_seed(seed).raw for seed in (3, 5)]
     assert any(raw["checks"] != scenario.raw["checks"] for raw in stored)
     assert [changed_settings(raw) for raw in stored] == [{}, {}]
 
@@ -40,7 +40,7 @@ def test_value_that_a_seed_draws_inside_a_list_is_no_change():
 @pytest.mark.moderate
 def test_fault_that_an_aimed_case_appends_is_no_change():
     scenario = load("fuzz-two-phase-commit")
-    stored = (scenario.for_seed(seed).raw for seed in range(1, 15))
+    stored = (scenario.for_seed(seed).raw for seed in range(1, 43))
     outage = next(raw for raw in stored if raw["duration"] == "126s")
     assert outage["faults"] and changed_settings(outage) == {}
 

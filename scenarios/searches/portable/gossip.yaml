@@ -11,20 +11,25 @@ draw:
   link.latency: [1L..5L, 1L..20L]
   time_scale: [1T, 0.3T]
   bundled_dealing: {except: []}
+  bundled_environments: {except: []}
   bundled_lasting_faults:
     one_of:
       - {}
       - {}
       - {}
-      - assumptions.crashes: stop
+      - case: crashes last
+        assumptions.crashes: stop
       # The first rumor's source dies in mid-broadcast, or after its first rounds.
-      - needs: {nodes: 4}
+      - case: source dies in mid-broadcast
+        needs: {nodes: 4}
         faults+:
           - {at: 0s, after: {observes: Learned, node: n1}, crash: trigger, escape: 1, optional: true}
-      - needs: {nodes: 5}
+      - case: source dies at once
+        needs: {nodes: 5}
         faults+:
           - {at: 0s, after: {observes: Learned, node: n1, delay: 0.2T}, crash: n1, optional: true}
-      - needs: {nodes: 5}
+      - case: source dies after its first rounds
+        needs: {nodes: 5}
         faults+:
           - {at: 0s, after: {observes: Learned, node: n1, delay: 1.5T}, crash: n1, optional: true}
 checks:

@@ -8,6 +8,7 @@ draw:
   link.latency: [1L..5L, 5L, 0.01T..0.5T]
   time_scale: [1T, 2T]
   clocks: [null, {n2: {offset: 2m}, n3: {offset: 1h}}]
+  bundled_environments: {except: []}
 checks:
   # One long gap in a short window makes the detector wait several times as long as that gap.
   - strong-completeness: {bound: 90T}

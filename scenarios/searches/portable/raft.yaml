@@ -17,8 +17,11 @@ draw:
       - {}
       - {}
       - {}
-      - assumptions.crashes: stop
-      - faults+: [{at: 4T, after: {sends: Response}, crash: trigger, optional: true}]
+      - case: crashes last
+        assumptions.crashes: stop
+      - case: answering server dies
+        faults+: [{at: 4T, after: {sends: Response}, crash: trigger, optional: true}]
+  bundled_environments: {except: []}
 checks:
   - replicated-log
   - linearizable

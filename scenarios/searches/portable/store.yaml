@@ -18,6 +18,7 @@ draw:
       - {traffic.keys: 1, traffic.mix: {get: 85%, put: 15%}}
       - {traffic.keys: 1, traffic.mix: {get: 50%, append: 50%}}
   bundled_dealing: {except: []}
+  bundled_environments: {except: []}
   bundled_lasting_faults:
     # Only `recovers` demands service under these, so that one override can relax that demand.
     every_case: {needs: {}, checks-: [progress], traffic.client.timeout: 1T}
@@ -26,11 +27,14 @@ draw:
       - {}
       - {}
       - {}
-      - assumptions.crashes: stop
+      - case: crashes last
+        assumptions.crashes: stop
       # A server that answers clients dies, which is often the leader. The others may restart too.
-      - faults+: [{at: 4T, after: {sends: Response}, crash: trigger, optional: true}]
+      - case: answering server dies
+        faults+: [{at: 4T, after: {sends: Response}, crash: trigger, optional: true}]
       # Two of five servers die, so that every quorum needs all the others.
-      - needs: {nodes: 5}
+      - case: two of five die
+        needs: {nodes: 5}
         faults+:
           - {at: 3T, crash: {random: 1}, optional: true}
           - {at: 6T, crash: {random: 1}, optional: true}

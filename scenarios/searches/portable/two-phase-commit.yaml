@@ -12,7 +12,8 @@ draw:
   time_scale: [1T, 0.3T]
   disk: [null, {sync: 1L..4L}]
   bundled_lasting_faults:  # only for a class that declares when it may block
-    one_of: [{}, {}, {}, {assumptions.crashes: stop}]
+    one_of: [{}, {}, {}, {case: crashes last, assumptions.crashes: stop}]
+  bundled_environments: {except: []}
 checks:
   - atomic-commit: {bound: 30T}
 duration: 15T

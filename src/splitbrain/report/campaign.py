@@ -15,6 +15,7 @@ from splitbrain.report.needed_options import needs_lines
 from splitbrain.report.number_format import percent, statistic, unit_of
 from splitbrain.report.table import coloured, table
 from splitbrain.scenarios.checks.own_liveness import NO_PERMANENT_CRASH
+from splitbrain.scenarios.reading.environments import describe_environment
 from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain.sim.units import format_duration
 
@@ -73,6 +74,8 @@ def _failure_lines(failure: Mapping[str, Any], *, is_explained: bool) -> Iterato
         yield f"  {failure['why']}"
     if not explanation.get("frames"):
         yield from (f"  at {place}" for place in failure.get("traceback", ())[-3:])
+    if "environment" in failure:
+        yield f"  {describe_environment(failure['environment'])}"
     if "drawn" in failure:
         yield f"  seed {failure['seeds'][0]} drew: {format_settings(failure['drawn'])}"
     yield f"  repeat: {failure['run']}"

@@ -26,6 +26,7 @@ from splitbrain.report.table import coloured
 from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.registry import CHECKS
+from splitbrain.scenarios.reading.environments import describe_environment
 
 Summary = Mapping[str, Any]
 _MAX_NAMES = 6
@@ -184,6 +185,8 @@ def _counterexample(failure: Summary) -> Iterator[str]:
     if not (explanation and explanation.get("frames")):
         for place in failure.get("traceback", ())[-3:]:
             yield from wrapped(f"at {place}", "  ")
+    if "environment" in failure:
+        yield from wrapped(describe_environment(failure["environment"]), "  ")
 
 
 def _failure_kinds(failures: Sequence[Summary]) -> Iterator[str]:

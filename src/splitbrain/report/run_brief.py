@@ -31,6 +31,7 @@ from splitbrain.scenarios.checks.histories import operations_of
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.drawn_options import describe_drawn_options
+from splitbrain.scenarios.reading.environments import describe_environment
 from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain.sim.check.evidence import untested_required_rules
 from splitbrain.sim.check.result import Ok, without_title
@@ -79,6 +80,8 @@ def up_to_verdict(run: RunResult) -> Iterator[str]:
                 drawn = f"drawn: {in_words}"
             drawn = truncate(drawn, WIDTH - len(_MORE)) + _MORE
         yield drawn
+    if scenario.environment:
+        yield from wrapped(describe_environment(scenario.environment))
     yield from run_summary.description_lines(run)
     if lines := [*timeline(run).lines()]:
         yield from ("", *lines)

@@ -27,6 +27,7 @@ from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.checker_inputs import is_bundled
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.checks.violation_kinds import failures
+from splitbrain.scenarios.reading.environments import describe_environment
 from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain.sim.check import commit
 from splitbrain.sim.check.result import Unknown, Violated
@@ -168,6 +169,8 @@ def _title(run: RunResult) -> Iterator[str]:
         yield f"nemesis: auto, time scale {scale}, {faults} {noun}"
     if scenario.drawn:
         yield f"drawn: {format_settings(scenario.drawn)}"
+    if scenario.environment:
+        yield describe_environment(scenario.environment)
     yield from description_lines(run)
 
 

@@ -25,6 +25,7 @@ from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.loader import read_raw
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.registry import PROTOCOLS
+from splitbrain.scenarios.reading.environments import describe_environment
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain.scenarios.reading.scalar_fields import parse_seeds
@@ -131,6 +132,8 @@ class ScenarioRunner:
             lines.append(f"{TOO_MANY}: {', '.join(map(str, self.vacuous))}")
         if run.scenario.drawn:
             lines.append(f"drawn:   {format_settings(run.scenario.drawn)}")
+        if run.scenario.environment:
+            lines.append(describe_environment(run.scenario.environment))
         if is_reported():
             if failures(run):
                 lines[0] = f"seed {run.seed}: {explained_violation(run)}\n\nverdict: {lines[0]}"

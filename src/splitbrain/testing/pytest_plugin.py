@@ -215,6 +215,7 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
         **changes: object,
     ) -> RunResult:
         from splitbrain.scenarios.auto.easy_cases import is_fault_free
+        from splitbrain.scenarios.reading.environments import environment_of
         from splitbrain.search.campaign.tally import (
             is_fault_free_seed,
             is_vacuous,
@@ -256,6 +257,11 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
                 if is_fault_free_seed(result) and not all(map(is_fault_free, seeds)):
                     return result
                 if is_fault_free_seed(result):
+                    vacuous_seeds.skip_if_among_others(request.node, result)
+                if result.scenario.environment is not None:
+                    # It may be too harsh for a check, which the other seeds must then test.
+                    if any(environment_of(loaded, other) is None for other in seeds):
+                        return result
                     vacuous_seeds.skip_if_among_others(request.node, result)
                 runs.vacuous.append(number)
                 if len(runs.vacuous) <= tolerated_vacuous_runs(len(seeds)):

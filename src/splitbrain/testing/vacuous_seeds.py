@@ -103,10 +103,13 @@ class VacuousSeeds:
             pytest.skip(why)
 
     def skip_if_among_others(self, item: pytest.Item, run: RunResult) -> None:
-        """Skip the case of a vacuous run that was meant to have no faults, without counting it."""
+        """Skip the case of a run that may be vacuous by design, without counting it."""
         __tracebackhide__ = True
-        if len(self._cases_of_test(item)) > 1:
+        if len(self._cases_of_test(item)) == 1:
+            return
+        if run.scenario.environment is None:
             pytest.skip(f"seed {run.seed} has no faults, which the checks need")
+        pytest.skip(f"the environment of seed {run.seed} left too little to check")
 
     def _cases_of_test(self, item: pytest.Item) -> list[str]:
         if not self._cases:

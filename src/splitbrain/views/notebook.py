@@ -12,6 +12,7 @@ from typing import Any
 
 from splitbrain.report.explanation import explain
 from splitbrain.report.explanation.html import explanation_html as explanation_html
+from splitbrain.scenarios.reading.environments import describe_environment
 from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim import notebook_html as html
@@ -33,6 +34,8 @@ def run_html(run: RunResult) -> str:
     )
     if scenario.drawn:
         about += f"; drawn: {format_settings(scenario.drawn)}"
+    if scenario.environment:
+        about += f"; {describe_environment(scenario.environment)}"
     checks = sorted(run.checks, key=lambda check: check[1].verdict != "violated")
     rows = [[name, html.format_verdict(found.verdict), found.why] for name, found in checks]
     explanation = explain(run)

@@ -164,7 +164,7 @@ class _Totals:
         seed = row["seed"]
         self.seeds.append(seed)
         for failure in row["failures"]:
-            self._fail(seed, {**failure, "drawn": row.get("drawn")})
+            self._fail(seed, {**failure, **_draws_of(row)})
         for path, value in row["metrics"].items():
             self.metrics.setdefault(path, array("d")).append(value)
         for name, (reached, steps, *_) in row.get("situations", {}).items():
@@ -193,9 +193,16 @@ class _Totals:
 # -- failures -----------------------------------------------------------------------------------
 
 
+_DRAWS = ("drawn", "environment")
+
+
+def _draws_of(row: Row) -> Row:
+    return {key: row[key] for key in _DRAWS if row.get(key)}
+
+
 def first_failure_of(row: Row, command: Sequence[str]) -> dict[str, Any]:
     """Describe the earliest failure in a row, as the summary of that seed alone would."""
-    first = {**row["failures"][0], "drawn": row.get("drawn")}
+    first = {**row["failures"][0], **_draws_of(row)}
     return _kind(first["kind"], [row["seed"]], first, 1, command)
 
 
@@ -225,7 +232,7 @@ def _kind(
         **_share(len(seeds), runs),
         "seeds": list(seeds[:MAX_LISTED_SEEDS]),
         "why": first["why"],
-        **({"drawn": first["drawn"]} if first["drawn"] else {}),
+        **{key: first[key] for key in _DRAWS if key in first},
         **commands,
     }
 

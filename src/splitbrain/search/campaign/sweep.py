@@ -70,6 +70,7 @@ ROW_FIELDS = (
         "ignored",
         *CAVEAT_FIELDS,
         "is_fault_free",
+        "environment",
         "evaluated",
         "nemesis",
         "vacuous",

@@ -1,0 +1,33 @@
+"""Writes into a seed's scenario what its environment was, and what that changed."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from splitbrain.scenarios.model import ENVIRONMENTS, split_entry
+from splitbrain.scenarios.reading.setting_paths import Raw
+
+_SETTINGS = "bundled_environment_settings"
+_KEYS = ("nodes", "clocks", "node_parameters", "link")  # the load and the faults need no record
+
+
+def with_environment(raw: Raw, names: Sequence[str], before: Mapping[str, Any]) -> Raw:
+    """Finish the data of a seed with an environment. ``before`` is what the seed had drawn."""
+    changed = {key: raw[key] for key in _KEYS if raw.get(key) != before.get(key)}
+    checks = list(raw.get("checks") or ())
+    for index, check in enumerate(checks):
+        if (relaxed := _after_faults(check)) != check:
+            checks[index] = changed[f"checks.{index}"] = relaxed
+    drawn = {**(raw.get("drawn") or {}), ENVIRONMENTS: {"names": list(names)}}
+    if changed:  # so that no report takes them for the user's overrides
+        drawn[_SETTINGS] = {"one_of": [changed]}
+    return {**raw, "checks": checks, "drawn": drawn}
+
+
+def _after_faults(check: Any) -> Any:
+    """Let a check's deadline count from the end of the faults, when the network is good again."""
+    name, options = split_entry(check)
+    if "from" not in options:
+        return check
+    return {name: {key: value for key, value in options.items() if key != "from"}}

@@ -1,0 +1,163 @@
+"""Chooses the *environment* of a search's seed: its load, its network, and the cluster's size.
+
+Suppose that followers stop their election timer in an idle group. No case of ``fuzz-raft`` is aimed
+at that feature, and none should be: the bug needs only an ordinary situation, a leader that fails
+while there is no load. So some seeds get no aimed case, and instead draw one value for each
+dimension of `Environment`. The dimensions know no protocol and are drawn independently, so that
+combinations arise that nobody thought of. A search asks for them with one entry of ``draw``::
+
+    bundled_environments: {except: []}
+
+The list has the paths of the settings that no environment may change. Every override adds its path,
+so each dimension gives way to the user. This module only chooses;
+:mod:`splitbrain.scenarios.auto.environments` turns the choice into clients and faults, within the
+protocol's assumptions.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from typing import Literal, TypeVar
+
+from splitbrain.scenarios.checks.service_limits import is_raft
+from splitbrain.scenarios.model import AUTO, ENVIRONMENTS, Scenario
+from splitbrain.scenarios.reading.dealing import dealt, is_fault_free
+from splitbrain.scenarios.reading.setting_paths import Raw, overlap, resolve_path
+from splitbrain.sim.validation import FieldError
+
+T = TypeVar("T")
+Load = Literal["steady", "fast", "sparse", "idle"]
+SlowPart = Literal["none", "disk", "links", "processor"]
+Network = Literal["good", "loss", "reordering", "lost types"]
+
+# A seed has an environment if `seed % _PERIOD` is one of `_SEEDS`. The period shares no factor with
+# those of the easy cases of `nemesis: auto`, so the other seeds still include each of them.
+_PERIOD, _SEEDS = 7, (2, 4, 6)
+
+# Each deck is dealt to consecutive seeds with an environment, so a repetition is a weight.
+_LOADS: tuple[Load, ...] = ("steady", "steady", "fast", "sparse", "idle")
+_SLOW_PARTS: tuple[SlowPart, ...] = ("none", "none", "none", "disk", "disk", "links", "processor")
+_NETWORKS: tuple[Network, ...] = ("good", "good", "loss", "reordering", "lost types", "lost types")
+_SIZES = (None, None, None, None, None, None, 1, 2)
+_HALF = (False, True)
+_MOST = (False, True, True)
+
+_OPTION_SECTIONS = ("parameters", "node_parameters", "workload")
+_WITHOUT_EFFECT = ("protocol", "mistake", "release", "name", "title", "text", "seeds", "metrics")
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Environment:
+    """What one seed has drawn. A value applies only if the scenario allows it.
+
+    Attributes:
+        load: The pace of the operations. If ``idle``, there are none while the faults strike.
+        mostly_reads: Whether few of the clients' commands write.
+        one_key: Whether all of them use the same key.
+        slow_part: What is slow on one node.
+        network: What is wrong with the network, besides the faults of the nemesis.
+        has_fast_links: Whether the latency is tiny, so that much happens within one timeout.
+        cuts_leaders: Whether each new leader is cut off in turn.
+        nodes: The size of a very small cluster, or None for the size that the search draws.
+        has_default_options: Whether the class keeps its defaults, instead of drawn options.
+        fixed: The paths of the settings that the environment must leave as they are.
+    """
+
+    load: Load = "steady"
+    mostly_reads: bool = False
+    one_key: bool = False
+    slow_part: SlowPart = "none"
+    network: Network = "good"
+    has_fast_links: bool = False
+    cuts_leaders: bool = False
+    nodes: int | None = None
+    has_default_options: bool = False
+    fixed: tuple[str, ...] = ()
+
+    def may_change(self, *paths: str) -> bool:
+        """Return whether none of these settings is fixed, lies in a fixed one or contains one."""
+        return not _overlap(paths, self.fixed)
+
+    def skips_draw_of(self, paths: Sequence[str]) -> bool:
+        """Return whether the seed leaves an entry of ``draw`` with these paths at its default."""
+        sections = {path.partition(".")[0] for path in paths}
+        if not self.may_change(*paths):
+            return False
+        if "traffic.machine" in paths and self.mostly_reads:  # not every machine has a read
+            return True
+        if sections == {"faults"}:  # the environment has its own, and too many mask each other
+            return True
+        if sections.isdisjoint(_OPTION_SECTIONS):
+            return False
+        # Options that are drawn together with the clients cannot cope with every load.
+        return self.has_default_options or "traffic" in sections
+
+
+def fixed_paths(scenario: Scenario) -> tuple[str, ...] | None:
+    """Return the settings that environments leave alone, or None if a scenario has none."""
+    entry = (scenario.raw.get("draw") or {}).get(ENVIRONMENTS)
+    # Whoever chooses the nemesis has chosen the faults.
+    if not entry or scenario.nemesis != AUTO or not scenario.release.draws_environments:
+        return None
+    fixed = tuple(entry["except"])
+    # A check with `from` demands service during the faults, which a bad network need not allow.
+    for index, check in enumerate(scenario.checks):
+        if "from_us" in check.parameters and _overlap([f"checks.{index}.from"], fixed):
+            return None
+    return fixed
+
+
+def environment_of(scenario: Scenario, seed: int) -> Environment | None:
+    """Return the environment of a seed, or None if that seed is left to the aimed cases."""
+    block, position = divmod(seed, _PERIOD)
+    if position not in _SEEDS or is_fault_free(seed) or (fixed := fixed_paths(scenario)) is None:
+        return None
+    number = block * len(_SEEDS) + _SEEDS.index(position) + 1
+
+    def deal(name: str, deck: Sequence[T]) -> T:
+        return deck[dealt(f"environment/{name}", len(deck), number)]
+
+    nodes = None if _overlap(["nodes"], fixed) else deal("size", _SIZES)
+    # Outside Raft, only a pilot shows that so few nodes work, and it runs with the defaults.
+    needs_defaults = nodes is not None and not is_raft(scenario)
+    return Environment(
+        load=deal("load", _LOADS),
+        mostly_reads=deal("reads", _HALF),
+        one_key=deal("keys", _MOST),
+        slow_part=deal("slow part", _SLOW_PARTS),
+        network=deal("network", _NETWORKS),
+        has_fast_links=deal("links", _MOST),
+        cuts_leaders=deal("leaders", _MOST),
+        nodes=nodes,
+        has_default_options=needs_defaults or deal("options", _HALF),
+        fixed=fixed,
+    )
+
+
+def describe_environment(names: Sequence[str]) -> str:
+    """Return the line of a report that names a seed's environment."""
+    return f"environment: {', '.join(names)}"
+
+
+def with_fixed_paths(raw: Raw, paths: Iterable[str]) -> Raw:
+    """Return a scenario's data in which no environment changes the settings at ``paths``."""
+    entry = (raw.get("draw") or {}).get(ENVIRONMENTS)
+    if not entry:
+        return raw
+    fixed = set(entry["except"])
+    for path in paths:
+        with suppress(FieldError):  # the loader reports it
+            resolved = resolve_path(raw, path)
+            if resolved[0] not in _WITHOUT_EFFECT:
+                fixed.add(".".join(map(str, resolved)))
+    return {**raw, "draw": {**raw["draw"], ENVIRONMENTS: {"except": sorted(fixed)}}}
+
+
+def _overlap(paths: Iterable[str], others: Sequence[str]) -> bool:
+    return any(
+        overlap(tuple(path.split(".")), tuple(other.split(".")))
+        for path in paths
+        for other in others
+    )
