@@ -61,7 +61,11 @@ def resized(scenario: Scenario, environment: Environment) -> Scenario | None:
         raw["faults"] = [
             fault for fault in raw["faults"] if _fits(fault, absent, environment.nodes)
         ]
-    changed = [key for key in raw if key != "draw" and raw[key] != scenario.raw.get(key)]
+    changed = [
+        key for key in raw if key not in ("draw", "faults") and raw[key] != scenario.raw.get(key)
+    ]
+    if raw.get("faults") != scenario.raw.get("faults") and not environment.may_add_faults:
+        return None
     workload = raw.get("workload") or []
     if removed := [index for index, entry in enumerate(workload) if _names(entry, absent)]:
         raw["workload"] = [entry for index, entry in enumerate(workload) if index not in removed]

@@ -111,8 +111,18 @@ def unusual_settings(run: RunResult) -> Iterator[str]:
     for options in raft_options(run):
         if _may_stay_overloaded(options):
             yield _DEPOSED_LEADER
-        if 0 < options.session_lifetime_us < MINUTE:
+        if _has_short_sessions(options):
             yield "the clients' sessions may expire"
+
+
+def has_short_sessions(scenario: Scenario) -> bool:
+    """Return whether the session of a client of Raft may expire within a run."""
+    processes = map(scenario.maker(), scenario.nodes) if is_raft(scenario) else ()
+    return any(_has_short_sessions(process.options) for process in processes)
+
+
+def _has_short_sessions(options: RaftOptions) -> bool:
+    return 0 < options.session_lifetime_us < MINUTE
 
 
 def why_voters_may_differ(run: RunResult) -> str:

@@ -48,7 +48,7 @@ draw:
         checks: [{converged: {field: store}}, {linearizable: {model: kv}}]
         duration: 40s
   bundled_dealing: {except: []}  # consecutive seeds try every value of each entry
-  bundled_environments: {except: []}
+  bundled_environments: {except: []}  # list the paths, such as nodes, that none may change
 checks:
   - converged: {field: store}
   - recovers: {may_refuse: []}  # a subclass must serve each type of operation

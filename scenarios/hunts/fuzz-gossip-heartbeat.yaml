@@ -49,7 +49,7 @@ draw:
         checks.0.eventually-perfect.bound: 21s
         checks.1: {strong-accuracy: {detector: fixed}}
   bundled_dealing: {except: []}  # consecutive seeds try every value of each entry
-  bundled_environments: {except: []}
+  bundled_environments: {except: []}  # list the paths, such as nodes, that none may change
 checks:
   - eventually-perfect: {detector: fixed, bound: 30s}
   - eventual-strong-accuracy: {detector: fixed, bound: 13s}

@@ -134,7 +134,7 @@ draw:
         faults.5: {at: 61s, crash: n3}
         checks.7: {strong-completeness: {detector: fixed, bound: 3100ms}}
   bundled_dealing: {except: []}  # consecutive seeds try every value of each entry
-  bundled_environments: {except: []}
+  bundled_environments: {except: []}  # list the paths, such as nodes, that none may change
   bundled_aimed_cases:  # applied last; scenarios/reading/aimed_cases.py explains them
     one_of:
       - {}

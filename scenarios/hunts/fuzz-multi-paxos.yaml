@@ -45,7 +45,7 @@ draw:
     - [{at: 0s, until: 2500ms, link: all, loss: 25%, optional: true}]
     - [{at: 0s, until: 2500ms, link: [c1, c2], duplicate: 20%, duplicate_by: 500ms, optional: true}]
   bundled_dealing: {except: []}  # consecutive seeds try every value of each entry
-  bundled_environments: {except: []}
+  bundled_environments: {except: []}  # list the paths, such as nodes, that none may change
   bundled_aimed_cases:  # applied last; scenarios/reading/aimed_cases.py explains them
     one_of:
       - {}

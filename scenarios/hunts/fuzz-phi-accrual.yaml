@@ -58,7 +58,7 @@ draw:
       - faults.3: {at: 40s, clock_step: {random: 1}, by: 1h, optional: true}
       - faults.3: {at: 40s, clock_step: {random: 1}, by: -1h, optional: true}
   bundled_dealing: {except: []}  # consecutive seeds try every value of each entry
-  bundled_environments: {except: []}
+  bundled_environments: {except: []}  # list the paths, such as nodes, that none may change
   bundled_aimed_cases:  # applied last; scenarios/reading/aimed_cases.py explains them
     one_of:
       - {}

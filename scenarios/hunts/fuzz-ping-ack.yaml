@@ -46,7 +46,7 @@ draw:
       - {faults.1: {at: 12s, clock_step: n1, by: 1h, optional: true}}
       - {faults.1: {at: 12s, clock_step: n1, by: -1h, optional: true}}
   bundled_dealing: {except: []}  # consecutive seeds try every value of each entry
-  bundled_environments: {except: []}
+  bundled_environments: {except: []}  # list the paths, such as nodes, that none may change
 checks:
   - timely-detection: {bound: 1750ms, trust: 950ms}
   - eventually-perfect: {bound: 9s}  # delayed messages may outlast their fault

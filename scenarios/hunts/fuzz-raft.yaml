@@ -165,7 +165,7 @@ draw:
   bundled_off:  # for `--set draw.membership=off`; the lasting faults need the defaults written out
     membership: {workload.4.times: 1, parameters.learners: [], parameters.voters: null}
   bundled_dealing: {except: []}
-  bundled_environments: {except: []}
+  bundled_environments: {except: []}  # list the paths, such as nodes, that none may change
   # The three entries below override the draws above; see scenarios/reading/aimed_cases.py. A seed
   # combines their cases unless one needs what another changes. Temporary faults end by about 3s,
   # which `progress` counts on. `nemesis: null` is for a sequence that other faults would break up.

@@ -57,7 +57,7 @@ draw:
         faults: [{at: 3600ms, clock_step: {random: 1}, by: -1h}]
         workload.1.at: 5500ms  # after the first rumor has gone cold
   bundled_dealing: {except: []}  # consecutive seeds try every value of each entry
-  bundled_environments: {except: []}
+  bundled_environments: {except: []}  # list the paths, such as nodes, that none may change
   bundled_aimed_cases:  # applied last; scenarios/reading/aimed_cases.py explains them
     one_of:
       - {}

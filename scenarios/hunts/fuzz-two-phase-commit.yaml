@@ -55,7 +55,7 @@ draw:
   bundled_commit_without_faults:  # AC4 needs such seeds; the loader skips this name for old releases
     one_of: [{}, {}, {}, {}, {}, {}, {}, {}, {}, {nemesis: null}]
   bundled_dealing: {except: []}  # consecutive seeds try every value of each entry
-  bundled_environments: {except: []}
+  bundled_environments: {except: []}  # list the paths, such as nodes, that none may change
   bundled_aimed_cases:  # applied last; scenarios/reading/aimed_cases.py explains them
     one_of:
       - {}

@@ -25,10 +25,11 @@ from splitbrain.scenarios.checks.service_limits import is_raft
 from splitbrain.scenarios.model import AUTO, ENVIRONMENTS, Scenario
 from splitbrain.scenarios.reading.dealing import dealt, is_fault_free
 from splitbrain.scenarios.reading.setting_paths import Raw, overlap, resolve_path
+from splitbrain.sim.check.liveness import PROGRESS
 from splitbrain.sim.validation import FieldError
 
 T = TypeVar("T")
-Load = Literal["steady", "fast", "sparse", "idle"]
+Pace = Literal["steady", "fast", "sparse", "idle"]
 SlowPart = Literal["none", "disk", "links", "processor"]
 Network = Literal["good", "loss", "reordering", "lost types"]
 
@@ -37,13 +38,15 @@ Network = Literal["good", "loss", "reordering", "lost types"]
 _PERIOD, _SEEDS = 7, (2, 4, 6)
 
 # Each deck is dealt to consecutive seeds with an environment, so a repetition is a weight.
-_LOADS: tuple[Load, ...] = ("steady", "steady", "fast", "sparse", "idle")
+_LOADS: tuple[Pace, ...] = ("steady", "steady", "fast", "sparse", "idle")
 _SLOW_PARTS: tuple[SlowPart, ...] = ("none", "none", "none", "disk", "disk", "links", "processor")
 _NETWORKS: tuple[Network, ...] = ("good", "good", "loss", "reordering", "lost types", "lost types")
 _SIZES = (None, None, None, None, None, None, 1, 2)
 _HALF = (False, True)
 _MOST = (False, True, True)
 
+DENSITY = ("traffic.bursts", "traffic.clients", "traffic.client.timeout")
+"""The paths to fix so that no environment has a denser load than the search draws."""
 _OPTION_SECTIONS = ("parameters", "node_parameters", "workload")
 _WITHOUT_EFFECT = ("protocol", "mistake", "release", "name", "title", "text", "seeds", "metrics")
 
@@ -65,7 +68,7 @@ class Environment:
         fixed: The paths of the settings that the environment must leave as they are.
     """
 
-    load: Load = "steady"
+    load: Pace = "steady"
     mostly_reads: bool = False
     one_key: bool = False
     slow_part: SlowPart = "none"
@@ -80,6 +83,11 @@ class Environment:
         """Return whether none of these settings is fixed, lies in a fixed one or contains one."""
         return not _overlap(paths, self.fixed)
 
+    @property
+    def may_add_faults(self) -> bool:
+        """Whether the list of faults is still the search's, if perhaps with other details."""
+        return "faults" not in self.fixed
+
     def skips_draw_of(self, paths: Sequence[str]) -> bool:
         """Return whether the seed leaves an entry of ``draw`` with these paths at its default."""
         sections = {path.partition(".")[0] for path in paths}
@@ -88,6 +96,8 @@ class Environment:
         if "traffic.machine" in paths and self.mostly_reads:  # not every machine has a read
             return True
         if sections == {"faults"}:  # the environment has its own, and too many mask each other
+            return True
+        if "workload" in sections and self.load == "idle":  # an operator would wake the cluster
             return True
         if sections.isdisjoint(_OPTION_SECTIONS):
             return False
@@ -102,9 +112,10 @@ def fixed_paths(scenario: Scenario) -> tuple[str, ...] | None:
     if not entry or scenario.nemesis != AUTO or not scenario.release.draws_environments:
         return None
     fixed = tuple(entry["except"])
-    # A check with `from` demands service during the faults, which a bad network need not allow.
+    # With `from`, this check demands service during the faults, which a bad network need not allow.
     for index, check in enumerate(scenario.checks):
-        if "from_us" in check.parameters and _overlap([f"checks.{index}.from"], fixed):
+        is_during_faults = check.id == PROGRESS.id and "from_us" in check.parameters
+        if is_during_faults and _overlap([f"checks.{index}.from"], fixed):
             return None
     return fixed
 

@@ -21,7 +21,7 @@ from splitbrain.scenarios.reading.draw_syntax import (
     Settings,
     parse_draw,
 )
-from splitbrain.scenarios.reading.environments import with_fixed_paths
+from splitbrain.scenarios.reading.environments import DENSITY, with_fixed_paths
 from splitbrain.scenarios.reading.errors import Problem, ScenarioError
 from splitbrain.scenarios.reading.former_entries import without_later_entries
 from splitbrain.scenarios.reading.graphs import names_graph, without_node_ids
@@ -190,7 +190,8 @@ def _with_own_entry(raw: Raw, path: str, entry: object) -> Raw:
 def _with_yielding_cases(raw: Raw, path: str, values: Sequence[Settings]) -> Raw:
     """Make all that the user did not write in ``draw`` give way to the user's ``values``."""
     entries = _entries(raw)
-    if entries.get(ENVIRONMENTS):
+    # A check that only keeps the file's value is still ours.
+    if entries.get(ENVIRONMENTS) and (any(values) or not path.startswith("checks.")):
         raw = with_fixed_paths(raw, [path])
     for name in AIMED_ENTRIES:
         if entries.get(name):
@@ -257,8 +258,9 @@ def _pin_entry(raw: Raw, name: str, dimension: Dimension, path: str, value: Any)
             for drawn, setting in remaining[0].items()
             if all(drawn in alternative for alternative in remaining)
         }
-        # The entry's other settings were chosen to suit the alternatives that remain.
-        raw = with_fixed_paths(with_values(raw, common_settings), dimension.paths)
+        raw = with_values(raw, common_settings)
+        if "traffic.think" in dimension.paths:  # the override may cope with only these clients
+            raw = with_fixed_paths(raw, DENSITY)
     return _with_entry(raw, name, {"one_of": remaining})
 
 

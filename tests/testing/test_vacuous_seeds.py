@@ -107,3 +107,25 @@ def test_vacuous_seeds_fail_only_beyond_a_quarter(tmp_path, options):
         "test_recovery2": {"passed": 10},
     }, done.stdout
     assert done.returncode == 1 and "too little activity: 1, 2, 4" in done.stdout
+
+
+HARSH_ENVIRONMENTS = """
+import pytest
+
+# No transaction commits in the environments of the seeds 132 and 186.
+@pytest.mark.splitbrain(scenario="fuzz-2pc", seeds=SEEDS)
+def test_cases(simulate):
+    simulate()
+
+def test_one_case(simulate):
+    simulate("fuzz-2pc", seeds=SEEDS)
+"""
+
+
+@pytest.mark.parametrize(
+    ("seeds", "outcomes"),
+    [([1, 132, 186], "2 passed, 2 skipped"), ([132, 186], "2 failed, 1 skipped")],
+)
+def test_harsh_environment_is_excused_only_beside_a_conclusive_seed(tmp_path, seeds, outcomes):
+    (tmp_path / "test_user.py").write_text(HARSH_ENVIRONMENTS.replace("SEEDS", str(seeds)))
+    assert outcomes in run_pytest(tmp_path).stdout

@@ -52,7 +52,7 @@ class EnvironmentFaults:
 
     def plan(self, of_nemesis: Sequence[f.Fault]) -> list[f.Fault]:
         """Return all generated faults of the seed, given those that the nemesis has drawn."""
-        if not (self.environment.may_change("faults") and self.model.is_asynchronous):
+        if not (self.environment.may_add_faults and self.model.is_asynchronous):
             return [*of_nemesis]
         permanent = [fault for fault in of_nemesis if fault.until_us is None]
         if not permanent and (outage := self._outage_after_idle()):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
+from random import Random
 from typing import Any
 
 from splitbrain.scenarios.auto.load import Load
@@ -13,14 +14,15 @@ from splitbrain.scenarios.auto.timeline import (
     load_after_faults_us,
     quiet_period_us,
 )
+from splitbrain.scenarios.checks.service_limits import has_short_sessions
 from splitbrain.scenarios.process.class_loading import invariant_of, is_bundled_protocol
-from splitbrain.scenarios.reading.environments import Environment
+from splitbrain.scenarios.reading.environments import Environment, Pace
 from splitbrain.scenarios.traffic.generators import KvGenerator
 from splitbrain.scenarios.traffic.spec import Traffic, WorkItem
 from splitbrain.sim.units import format_duration
 
 _NAMES = {"fast": "a very fast load", "sparse": "a sparse load", "idle": "an idle cluster"}
-_PACE = ("think", "from", "until", "idle", "bursts")
+_PACE = ("think", "from", "until", "idle")
 _MOSTLY_READS = {"get": "85%", "put": "15%"}
 _WARM_UP = 2  # the time scales before the first fault, in which a leader is usually elected
 # Ranges in time scales. The faults of a costly load are brief, and a sparse one needs time.
@@ -52,11 +54,11 @@ class LoadPlanner:
         scenario, environment = self.load.scenario, self.environment
         if self._may_pace_clients:
             line = self._pace_clients()
+        else:
+            line = draw_timeline(self.load, self.pilot, self.scale_us, vary_load=self._is_ours)
+        if scenario.traffic is not None:
             self._choose_commands()
-            return line
-        line = draw_timeline(self.load, self.pilot, self.scale_us, vary_load=self._is_ours)
-        may_move = self._is_ours and environment.may_change("workload", "duration")
-        if scenario.workload and scenario.traffic is None and may_move:
+        elif scenario.workload and self._is_ours and environment.may_change("workload", "duration"):
             return self._pace_workload(line)
         return line
 
@@ -78,7 +80,9 @@ class LoadPlanner:
         scenario, traffic = self.load.scenario, self.load.scenario.traffic
         if type(traffic) is not Traffic or traffic.loop != "closed" or not self._is_ours:
             return False
-        is_scripted = traffic.calls or traffic.also or traffic.operations is not None
+        is_scripted = (
+            traffic.calls or traffic.also or traffic.bursts or traffic.operations is not None
+        )
         # A denser load could overload nodes of limited capacity, which would not be their fault.
         is_limited = scenario.service is not None or scenario.inbox is not None
         paths = (f"traffic.{key}" for key in _PACE)
@@ -90,9 +94,11 @@ class LoadPlanner:
     # -- clients --------------------------------------------------------------------------
 
     def _pace_clients(self) -> Timeline:
-        load, pace = self.load, self.environment.load
+        load, pace = self.load, self._pace_of_clients()
         quiet_us = quiet_period_us(load, self.pilot, self.scale_us)
         think_us = self._scaled(*_LONGEST_THINK_TIMES[pace])
+        if not self.environment.may_change("traffic.bursts"):
+            think_us = max(think_us, self._longest_written_think_us())
         load.traffic_changes["think"] = f"1us..{format_duration(think_us)}"
         self._speed_up_links()
         self._vary_clients()
@@ -119,6 +125,20 @@ class LoadPlanner:
         pace_us = load.draw.choice((self.scale_us, self.scale_us, self._scaled(0.3, 1)))
         return Timeline(pace_us, start_us, heal_us, end_us)
 
+    def _pace_of_clients(self) -> Pace:
+        pace = self.environment.load
+        if pace == "fast" and not self.environment.may_change("traffic.bursts"):
+            return "steady"
+        # An operation rightly fails if its session has expired since the client's last one.
+        if pace in ("sparse", "idle") and has_short_sessions(self.load.scenario):
+            return "steady"
+        return pace
+
+    def _longest_written_think_us(self) -> int:
+        assert self.load.scenario.traffic is not None
+        think = self.load.scenario.traffic.think.make_sampler(Random(0))
+        return self.load.draw.time(max(think() for _ in range(100)))
+
     def _speed_up_links(self) -> None:
         environment, scenario = self.environment, self.load.scenario
         slowest_us = self.scale_us // 75
@@ -133,7 +153,11 @@ class LoadPlanner:
         scenario, traffic = load.scenario, load.scenario.traffic
         assert traffic is not None
         are_named = "topology" in scenario.raw or traffic.pinned
-        if environment.may_change("traffic.clients", "faults") and not are_named:
+        if (
+            environment.may_change("traffic.clients")
+            and environment.may_add_faults
+            and not are_named
+        ):
             load.traffic_changes["clients"] = load.draw.choice((3, 5, 6, 6))
         # A client that cannot retry would fail operations that are merely slow.
         can_retry = traffic.options.attempts_max is None and traffic.options.hedge_us is None
@@ -147,7 +171,8 @@ class LoadPlanner:
     def _choose_commands(self) -> None:
         environment, traffic = self.environment, self.load.scenario.traffic
         assert traffic is not None
-        if traffic.caller is not KvGenerator:
+        is_generated = type(traffic) is Traffic and not traffic.calls
+        if not (is_generated and traffic.caller is KvGenerator and self._is_ours):
             return
         if environment.mostly_reads and environment.may_change("traffic.mix"):
             self.load.traffic_changes["mix"] = dict(_MOSTLY_READS)

@@ -7,6 +7,7 @@ from typing import Any
 
 from splitbrain.scenarios.model import ENVIRONMENTS, split_entry
 from splitbrain.scenarios.reading.setting_paths import Raw
+from splitbrain.sim.check.liveness import PROGRESS
 
 _SETTINGS = "bundled_environment_settings"
 _KEYS = ("nodes", "clocks", "node_parameters", "link")  # the load and the faults need no record
@@ -26,8 +27,8 @@ def with_environment(raw: Raw, names: Sequence[str], before: Mapping[str, Any]) 
 
 
 def _after_faults(check: Any) -> Any:
-    """Let a check's deadline count from the end of the faults, when the network is good again."""
+    """Let the bound of ``progress`` count only once the network is good again."""
     name, options = split_entry(check)
-    if "from" not in options:
+    if name != PROGRESS.id or "from" not in options:
         return check
     return {name: {key: value for key, value in options.items() if key != "from"}}

@@ -215,7 +215,6 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
         **changes: object,
     ) -> RunResult:
         from splitbrain.scenarios.auto.easy_cases import is_fault_free
-        from splitbrain.scenarios.reading.environments import environment_of
         from splitbrain.search.campaign.tally import (
             is_fault_free_seed,
             is_vacuous,
@@ -240,6 +239,8 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
             seeds = tuple(dict.fromkeys((*shown, *loaded.seeds)))
             runs.only_seed = splitbrain_seed
 
+        harsh: list[RunResult] = []  # the runs whose environment left too little to check
+
         def run_seed(number: int) -> RunResult:
             __tracebackhide__ = True
             result = runs.run_loaded(loaded, number, trace)
@@ -260,7 +261,8 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
                     vacuous_seeds.skip_if_among_others(request.node, result)
                 if result.scenario.environment is not None:
                     # It may be too harsh for a check, which the other seeds must then test.
-                    if any(environment_of(loaded, other) is None for other in seeds):
+                    if len(seeds) > 1:
+                        harsh.append(result)
                         return result
                     vacuous_seeds.skip_if_among_others(request.node, result)
                 runs.vacuous.append(number)
@@ -273,8 +275,9 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
 
         first = run_seed(seeds[0])
         if must_pass:
-            for other in seeds[1:]:
-                run_seed(other)
+            passes = [first.passed, *(run_seed(other).passed for other in seeds[1:])]
+            if harsh and not any(passes):
+                runs.require_pass(harsh[0])
         return first
 
     return _accepting_former_keywords(simulate)

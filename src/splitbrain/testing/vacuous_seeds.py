@@ -54,6 +54,7 @@ class _CaseSummary(TypedDict):
     cases: int  # how many cases the test has
     rows: list[Row]  # one for each run, as in a campaign's results: the rules that it tested
     notes: list[str]  # about invariants that cannot fail; each is printed as a `REMARK`
+    is_harsh: bool  # whether the case was skipped because its environment left too little to check
 
 
 class _Case(NamedTuple):
@@ -62,6 +63,8 @@ class _Case(NamedTuple):
     rows: list[Row]
     notes: list[str]
     has_failed: bool
+    has_passed: bool
+    is_harsh: bool
 
 
 class VacuousSeeds:
@@ -74,6 +77,7 @@ class VacuousSeeds:
         # In the process that runs the cases:
         self._label_by_case: dict[str, _SkipLabel] = {}
         self._rows_by_case: dict[str, list[Row]] = defaultdict(list)
+        self._harsh_cases: set[str] = set()
         self._trials_by_test: dict[str, InvariantTrials] = {}
         # In the process that receives all reports:
         self._skipped_seeds_by_test: dict[str, list[int]] = {}
@@ -109,6 +113,7 @@ class VacuousSeeds:
             return
         if run.scenario.environment is None:
             pytest.skip(f"seed {run.seed} has no faults, which the checks need")
+        self._harsh_cases.add(item.nodeid)
         pytest.skip(f"the environment of seed {run.seed} left too little to check")
 
     def _cases_of_test(self, item: pytest.Item) -> list[str]:
@@ -158,6 +163,7 @@ class VacuousSeeds:
                 "cases": len(cases),
                 "rows": rows,
                 "notes": notes,
+                "is_harsh": item.nodeid in self._harsh_cases,
             }
             setattr(report, _ROWS, summary)
         if (label := self._label_by_case.pop(item.nodeid, None)) and report.skipped:
@@ -178,10 +184,22 @@ class VacuousSeeds:
                 report.longrepr = f"{label['why']}\n{TOO_MANY}: {listed}"
         if summary := getattr(report, _ROWS, None):
             reported = self._reported_by_test[summary["test"]]
-            reported.append(_Case(summary["rows"], summary["notes"], report.failed))
+            reported.append(
+                _Case(
+                    summary["rows"],
+                    summary["notes"],
+                    report.failed,
+                    report.passed,
+                    summary["is_harsh"],
+                )
+            )
             if len(reported) == summary["cases"] and not report.failed:
                 rows = [row for case in reported for row in case.rows]
                 _require_coverage(report, rows)
+                is_untested = not any(case.has_passed or case.has_failed for case in reported)
+                if is_untested and any(case.is_harsh for case in reported):
+                    report.outcome = "failed"
+                    report.longrepr = "the test's seeds as a whole: unknown: none was conclusive"
                 # Under pytest-xdist, only the controller knows whether every case has passed.
                 has_failed = any(case.has_failed for case in reported)
                 _add_remarks(report, MethodCoverage(rows).notes(has_failed=has_failed))

@@ -180,6 +180,32 @@ def test_entry_of_the_user_is_drawn_even_with_default_options():
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(
+    "changes",
+    [{"parameters.max_batch": 3}, {"traffic.client.timeout": "200ms"}, {"draw.sessions": "off"}],
+    ids=str,
+)
+def test_unrelated_override_keeps_the_environments(changes):
+    assert {"an idle cluster", "a sparse load", "heavy loss"} <= names_in(draw(**changes))
+
+
+@pytest.mark.slow
+def test_load_stays_within_what_an_overridden_option_can_serve():
+    assert "a very fast load" not in names_in(draw(**{"parameters.max_batch": 1}))
+    short_sessions = names_in(draw(**{"parameters.session_lifetime": "3s"}))
+    assert short_sessions.isdisjoint({"an idle cluster", "a sparse load"})
+
+
+def test_no_operator_wakes_an_idle_cluster():
+    for one in raft_seeds():
+        if "an idle cluster" in one.environment:
+            # Without a joint configuration to leave, an empty change is refused.
+            repeated = [item for item in one.workload if item.times > 1]
+            assert all(item.invoke == "ChangeMembership" for item in repeated)
+            assert not any(item.arguments["changes"] for item in repeated)
+
+
+@pytest.mark.slow
 def test_replaced_faults_get_no_fault_of_an_environment():
     names = names_in(draw(faults=[]))
     assert "a sparse load" in names
