@@ -24,7 +24,7 @@ from unittest.mock import patch
 
 import splitbrain as sb
 from benchmarks.changes import all_cases
-from benchmarks.changes.cases import SCRATCH, Case
+from benchmarks.changes.cases import FEATURES, SCRATCH, Case
 from benchmarks.changes.combined import class_of, own_classes, with_correct_changes
 from splitbrain.report import explanation as explaining
 from splitbrain.report.explanation.departures.search import Finding, find_departure
@@ -55,6 +55,16 @@ class Row(NamedTuple):
     def has_changed_line(self) -> bool:
         """Whether the line that is named is one that the broken class has changed."""
         return self.after.departure is not None and _is_changed(self.after.departure, self.case)
+
+    @property
+    def is_cause(self) -> bool:
+        """Whether the departure is called the cause."""
+        return self.after.departure is not None and self.after.departure.is_cause
+
+    @property
+    def is_right(self) -> bool:
+        """Whether it has an expected method and a changed line."""
+        return self.method in _EXPECTED[self.case.name] and self.has_changed_line
 
     @property
     def added_lines(self) -> int:
@@ -129,9 +139,8 @@ def summary(rows: Sequence[Row]) -> Iterator[str]:
             "right method": [row.method in _EXPECTED[row.case.name] for row in group],
             "the method to correct": [row.method == _EXPECTED[row.case.name][0] for row in group],
             "changed line": [row.has_changed_line for row in group],
-            "called the cause": [
-                bool(row.after.departure and row.after.departure.is_cause) for row in group
-            ],
+            "right cause": [row.is_cause and row.is_right for row in group],
+            "wrong cause": [row.is_cause and not row.is_right for row in group],
             "report no longer": [row.added_lines <= 0 for row in group],
         }
         yield title
@@ -146,6 +155,7 @@ def summary(rows: Sequence[Row]) -> Iterator[str]:
 def _describe(row: Row, seed: int) -> str:
     is_right = row.method in _EXPECTED[row.case.name]
     marks = f"method {'ok' if is_right else 'NO'}  line {'ok' if row.has_changed_line else 'NO'}"
+    marks += "  cause" if row.is_cause else "  -    "
     costs = f"{row.added_cpu_s:4.1f} s {row.added_lines:+3} lines"
     return f"seed {seed:<4}{marks}  {costs}  {row.method or 'no departure'}"
 
@@ -162,7 +172,7 @@ def main() -> None:
     known = json.loads(_SEEDS.read_text(encoding="utf-8"))
     rows = []
     for case in all_cases():
-        if case.sample == SCRATCH:  # there is no bundled class to depart from
+        if case.sample in (SCRATCH, FEATURES):  # they depart from their parents; see blamed_lines
             continue
         if case.label != "broken" or (
             options.names and not {case.name, case.sample} & {*options.names}

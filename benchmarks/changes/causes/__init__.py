@@ -1,0 +1,1 @@
+"""Twelve protocol classes, each with one bug. See ../labels.yaml."""
