@@ -77,6 +77,7 @@ class Spec:
         self.cls = cls
         self.clock = clock
         self.client = client
+        self.discarded_init = vars(cls).get("__init__")  # so that a report can say it never runs
         self.declared = declared = _collect_field_declarations(cls)
         self.params: dict[str, Any] = {
             n: d for n, d in declared.items() if not isinstance(d, FieldDeclaration)

@@ -47,6 +47,14 @@ def class_defaults(cls: type, base: type) -> list[ClassDefault]:
     return defaults
 
 
+def bundled_value(base: type, default: ClassDefault) -> Any:
+    """Return the value that a subclass's default replaces in its bundled ``base``."""
+    parameters = spec_of(base).params
+    if default.name in parameters:
+        return parameters[default.name]
+    return getattr(parameters["options"], default.name)
+
+
 def _user_classes(cls: type) -> Iterator[type]:
     return (base for base in cls.__mro__ if not is_bundled_protocol(base))
 

@@ -19,6 +19,7 @@ from splitbrain._compat.old_names import TOP_LEVEL_PACKAGES, import_named, new_n
 from splitbrain._runtime.error_attribution import definition, error_location
 from splitbrain._runtime.import_path import extend_import_path
 from splitbrain._runtime.limits import handler_s
+from splitbrain._runtime.loaded_sources import remember_sources
 from splitbrain._runtime.watchdog import TimeUp, call_with_timeout
 from splitbrain.protocols.spec import spec_of
 from splitbrain.sim.programs.command.patterns import with_role_field
@@ -85,6 +86,7 @@ def _import(path: str) -> type:
         spec_of(cls).check_handlers()
     except TypeError as error:
         raise FieldError(path, "a process", hint=str(error)) from None
+    remember_sources(base for base in cls.__mro__ if not is_bundled_protocol(base))
     return cls
 
 

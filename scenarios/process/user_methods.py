@@ -46,6 +46,10 @@ if TYPE_CHECKING:
 _SILENCED = re.compile(r"#\s*splitbrain:\s*ignore\b")
 # The members that splitbrain looks up by name, for the loader, a check or a search.
 _LOOKED_UP = frozenset({*get_args(HookName), *STATE_ROLES, "shards", "abstract_state"})
+_NO_CONSTRUCTOR = (
+    "a process has no constructor of its own; give its parameters their defaults in the class "
+    "body, and set its fields in on_start"
+)
 
 
 class MethodCalls:
@@ -76,6 +80,7 @@ class MethodCalls:
                 if can_watch(function):
                     hooks.enter_context(watch_first_call(function, called))
             yield
+        self.outcomes |= {one.label: _NO_CONSTRUCTOR for one in _discarded_constructors(classes)}
         lines_by_label: dict[str, set[int]] = {}
         for method in methods:
             function = method.function
@@ -138,6 +143,24 @@ def _find_methods(classes: Sequence[type]) -> list[_Method]:
         if method.name not in called_elsewhere
         and not (_is_replaced(method) or _is_unedited_copy(method) or _is_silenced(method))
     ]
+
+
+def _discarded_constructors(classes: Sequence[type]) -> Iterator[_Method]:
+    """Yield each ``__init__`` and ``__post_init__`` that a user wrote for a process class."""
+    for cls in (one for one in classes if "__splitbrain__" in vars(one)):
+        for owner in (one for one in cls.__mro__[:-1] if not is_bundled(one)):
+            members = dict(vars(owner))
+            if "__splitbrain__" in members:
+                members["__init__"] = spec_of(owner).discarded_init
+            for name in ("__init__", "__post_init__"):
+                function = function_of(members.get(name))
+                # `dataclass` generates a constructor, which has no file.
+                if function is None or function.__code__.co_filename.startswith("<string"):
+                    continue
+                method = _Method(cls, owner, name, function)
+                is_called = name != "__init__" and _is_mentioned(method, [cls])
+                if not (is_bundled(function) or is_called or _is_silenced(method)):
+                    yield method
 
 
 def _is_variant(cls: type) -> bool:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Mapping
+from copy import deepcopy
 from typing import Any, TypedDict
 
 from splitbrain._runtime.text import join_first, join_with_and
@@ -70,6 +71,24 @@ class MethodCoverage:
         if not has_failed:
             notes += (_describe_lines(file, lines) for file, lines in self._lines_by_file().items())
         return notes
+
+    @property
+    def has_gaps(self) -> bool:
+        """Whether some method or line that could run never did."""
+        return "" in self._causes.values() or bool(self._lines_by_file())
+
+    def first_gain(self, row: Mapping[str, Any]) -> str:
+        """Name a method or a line that a further run reaches and no other did, or return ""."""
+        more = deepcopy(self)
+        more.add(row)
+        for method, cause in self._causes.items():
+            if cause == "" and more._causes[method] is None:
+                return method
+        remaining = more._lines_by_file()
+        for file, lines in self._lines_by_file().items():
+            if gained := lines - remaining[file]:
+                return f"line {min(gained)} of {file}"
+        return ""
 
     def _lines_by_file(self) -> dict[str, set[int]]:
         """Return the lines that every run which may have reached them lists as unreached."""

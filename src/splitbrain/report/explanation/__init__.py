@@ -32,7 +32,7 @@ from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.explanation.needed_faults import try_without_faults
 from splitbrain.report.explanation.payloads import add_printable_parts
 from splitbrain.report.explanation.same_failure import Failure
-from splitbrain.report.explanation.selection import select_steps
+from splitbrain.report.explanation.selection import select_steps, steps_of_feature
 from splitbrain.report.explanation.start_races import describe_start_race
 from splitbrain.report.explanation.state import offending_state, replay_steps
 from splitbrain.report.explanation.steps import StepWriter, without_repeated_drops
@@ -332,7 +332,11 @@ def _with_steps(
     if finding is not None:
         with suppress(Exception):  # the bundled class may have made a value that has no text
             departure = describe_departure(finding, witness, candidates.subject)
-    chosen = select_steps(candidates, chain, departure.event if departure else None)
+    of_feature = []
+    if departure is not None and finding is not None and (feature := finding.feature):
+        candidates.feature_fields = feature.fields
+        of_feature = steps_of_feature(candidates, departure.event, feature.fields, feature.events)
+    chosen = select_steps(candidates, chain, departure.event if departure else None, of_feature)
     changes, state = replay_steps(candidates, chosen, initial_states)
     faults, unlisted_count = _describe_faults(candidates, chosen)
     writer = StepWriter(candidates, chain, changes)

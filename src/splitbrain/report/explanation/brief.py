@@ -249,10 +249,15 @@ class _Row:
     def lines_below(self, remarks: Iterable[str]) -> Iterator[str]:
         """Yield a line for each remark on the step. Their last parts matter least."""
         indent = " " * len(self._prefix)
-        for remark in remarks:
-            text = shorten(one_line(remark), WIDTH - len(indent))
-            whole_parts, _, _ = text.rpartition("; ")
-            yield indent + (f"{whole_parts}; …" if whole_parts and text.endswith("…") else text)
+        room = WIDTH - len(indent)
+        texts = [*map(one_line, remarks)]
+        shown = [_without_last_parts(text, room) for text in texts]
+        # After a heading, two lines contrast the classes. They must not be cut to the same text.
+        cut_bodies = [text.partition(":")[2].strip() for text in shown[1:3]]
+        n_cut = 3 if len(cut_bodies) == 2 and not _begin_alike(*cut_bodies) else 1
+        yield from (indent + text for text in shown[:n_cut])
+        for text in texts[n_cut:]:
+            yield from (indent + line for line in textwrap.wrap(text, room, subsequent_indent="  "))
 
     def lacks_essentials(self) -> bool:
         """Return whether one line omits a link of the chain, or the values in it."""
@@ -472,3 +477,15 @@ def _split(text: str, first_room: int, room: int) -> list[str]:
     protected = _SHORT_LIST.sub(lambda match: match[0].replace(" ", "\0"), text)
     first, *others = textwrap.wrap(protected, room, initial_indent=padding, break_on_hyphens=False)
     return [line.replace("\0", " ") for line in (first.removeprefix(padding), *others)]
+
+
+def _without_last_parts(text: str, room: int) -> str:
+    text = shorten(text, room)
+    whole_parts, _, _ = text.rpartition("; ")
+    return f"{whole_parts}; …" if whole_parts and text.endswith("…") else text
+
+
+def _begin_alike(one: str, other: str) -> bool:
+    """Return whether one of two texts has been cut before they differ."""
+    pairs = ((one, other), (other, one))
+    return any(cut.endswith("…") and rest.startswith(cut[:-1]) for cut, rest in pairs)

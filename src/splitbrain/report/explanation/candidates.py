@@ -64,6 +64,7 @@ class Candidates:
         values: For each of the witness's values, the facts that stand for it.
         central: The facts of ``subject`` that are the witness's keys and values.
         late_us: The latency above which a message is remarkably late.
+        feature_fields: The fields of a subclass's feature that may have the bug.
     """
 
     def __init__(
@@ -71,6 +72,7 @@ class Candidates:
     ) -> None:
         self.witness = witness
         self.events = events
+        self.feature_fields: frozenset[str] = frozenset()
         self.is_unanswered = witness.liveness and bool(witness.operations)
         self.has_traced = EXECUTABLES in events.header
 

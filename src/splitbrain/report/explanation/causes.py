@@ -54,8 +54,10 @@ def with_causes(
             cause = replace(cause, is_circumstantial=True)
         causes.append(cause)
     note = "; ".join(cause.text for cause in causes)
-    has_cause = explanation.departure is not None and explanation.departure.is_cause
-    if not has_cause and not any(cause.is_circumstantial for cause in causes):
+    # What the trace proves is only a symptom, if the user's code is known to be the reason for it.
+    departure = explanation.departure
+    is_in_code = departure is not None and (departure.is_cause or bool(departure.feature))
+    if not is_in_code and not any(cause.is_circumstantial for cause in causes):
         note = f"Cause: {note}"
     return replace(explanation, causes=tuple(causes), notes=(note, *explanation.notes))
 

@@ -192,11 +192,15 @@ class EffectWriter:
         return sorted(without_timestamps or self._changes, key=self._order)
 
     def _relevance(self, change: Change) -> int:
-        """Count the signs that a change matters: the check names its field, or a value in it."""
+        """Count the signs that a change matters: the check names its field, or a value in it.
+
+        A field of the feature that may have the bug counts for both.
+        """
         values = [part for part in (change.key, change.old, change.new) if part is not ABSENT]
         has_named_value = concerns(values, self._candidates.subject, change.path) > INCIDENTAL
         is_named_field = root_field(change.path) in self._witness.fields
-        return sum((is_named_field, has_named_value))
+        is_of_feature = root_field(change.path) in self._candidates.feature_fields
+        return sum((is_named_field, has_named_value)) + 2 * is_of_feature
 
     def _order(self, change: Change) -> tuple[int, bool, bool, bool, int]:
         """Sort by relevance, then durable fields, overwrites, whole fields and rare changes."""

@@ -13,6 +13,7 @@ from typing import Any, Literal
 import msgspec
 from msgspec import Struct
 
+from splitbrain._runtime.text import join_with_or
 from splitbrain.report.diagnosis.model import Cause
 from splitbrain.report.number_format import NOTHING, format_timestamp
 from splitbrain.report.sanitize import one_line
@@ -128,7 +129,7 @@ class Step(Struct, frozen=True, kw_only=True):
 
 
 class Departure(Struct, frozen=True, kw_only=True):
-    """The step at which a subclass departed from the bundled class that it extends.
+    """The step at which a subclass departed from the class that it extends.
 
     Attributes:
         event: The step's id in the trace. It is one of the explanation's steps.
@@ -138,11 +139,15 @@ class Departure(Struct, frozen=True, kw_only=True):
         location: The changed line, in that method or in a helper that it called.
         statement: The statement on that line; empty if the location is the method's definition.
         did: What only the subclass did.
-        bundled_class: The name of the bundled class.
-        bundled_would: What only the bundled method would have done, given the same state.
-        is_cause: Whether the seed ran again with the bundled code from this step on, and did not
-            fail this way. Otherwise the step is merely a difference.
+        bundled_class: The name of the bundled class; empty for a protocol written from scratch.
+        bundled_would: What only the method of the bundled class, or of ``parent_class``, would have
+            done, given the same state.
+        is_cause: Whether the change is small, and the seed ran again without it from this step on,
+            and did not fail this way. Otherwise the step is merely a difference.
         is_persistent: Whether the method kept differing, so that this step is only the onset.
+        parent_class: The user's own base class, if the subclass was compared with that.
+        feature: The methods that could only be undone together, any of which may have the bug. It
+            is empty for a small change.
     """
 
     event: int
@@ -156,6 +161,8 @@ class Departure(Struct, frozen=True, kw_only=True):
     bundled_would: tuple[str, ...]
     is_cause: bool
     is_persistent: bool
+    parent_class: str = ""
+    feature: tuple[str, ...] = ()
 
     @property
     def heading(self) -> str:
@@ -166,12 +173,16 @@ class Departure(Struct, frozen=True, kw_only=True):
         return f"{title}{onset}, in {self.method}{statement}"
 
     def lines(self) -> list[str]:
-        """Return the heading, and a line for each of the two classes."""
-        return [
+        """Return the heading, a line for each of the two classes, and any doubt about the step."""
+        other = f"{self.parent_class or 'bundled'}:"
+        lines = [
             self.heading,
-            f"yours:   {'; '.join(self.did)}",
-            f"bundled: {'; '.join(self.bundled_would)}",
+            f"{'yours:':<{len(other)}} {'; '.join(self.did)}",
+            f"{other:<6} {'; '.join(self.bundled_would)}",
         ]
+        if self.feature:
+            lines.append(f"This step may be right. The bug may be in {join_with_or(self.feature)}")
+        return lines
 
 
 class Explanation(Struct, frozen=True, kw_only=True):
@@ -200,7 +211,7 @@ class Explanation(Struct, frozen=True, kw_only=True):
         idle_threads: For each node, the stacks of its idle threads, which the short form omits.
         causes: Who waited for whom, or why a node suspected or refused another, where the trace
             proves it. ``notes`` states them too.
-        departure: For a subclass of a bundled protocol, the step at which it went wrong, if known.
+        departure: For a subclass, the step at which it went wrong, if known.
     """
 
     check: str

@@ -12,18 +12,26 @@ counter does, it is the step that made the predicate false.
 
 from __future__ import annotations
 
-from collections.abc import Hashable
+from collections.abc import Collection, Hashable, Sequence
 from typing import NamedTuple
 
 from splitbrain.report.explanation.candidates import Candidates
 from splitbrain.report.explanation.chain import Chain
-from splitbrain.report.explanation.facts import EventFacts, is_idle, is_shutdown, own_type
+from splitbrain.report.explanation.facts import (
+    EventFacts,
+    is_idle,
+    is_shutdown,
+    own_type,
+    root_field,
+    type_name,
+)
 from splitbrain.report.explanation.model import MAX_STEPS
 from splitbrain.sim.trace.validate import STEPS, Event
 
 _LAST_STEPS = 4  # the room that the chain leaves, unless the check itself names more events
 _DEPARTURE_LINES = 5  # at most, in the short form
 _MIN_OTHER_STEPS = 3
+_FEATURE_STEPS = 3
 _MAX_SCANNED = 20_000  # events before the violation
 
 
@@ -36,11 +44,14 @@ class _Example(NamedTuple):
     event_id: int
 
 
-def select_steps(candidates: Candidates, chain: Chain, departure: int | None = None) -> list[int]:
+def select_steps(
+    candidates: Candidates, chain: Chain, departure: int | None = None, feature: Sequence[int] = ()
+) -> list[int]:
     """Return the ids of at most `MAX_STEPS` events, in ascending order.
 
     The step ``departure`` shows what the subclass left out. It takes the place of the steps without
     effect, which only hint at that, and of as many of the least important steps as it has lines.
+    If it is a part of a feature, the steps ``feature`` are shown too, since the bug may be there.
     """
     ranked = _rank_steps(candidates, chain)
     if departure is None:
@@ -52,7 +63,30 @@ def select_steps(candidates: Candidates, chain: Chain, departure: int | None = N
         if event_id in named or not is_idle(candidates.events[event_id])
     ]
     room = max(len(ranked) - _DEPARTURE_LINES, len(named), _MIN_OTHER_STEPS)
-    return sorted({departure, *others[: min(room, MAX_STEPS - 1)]})
+    return sorted({departure, *feature, *others[: min(room, MAX_STEPS - 1 - len(feature))]})
+
+
+def steps_of_feature(
+    candidates: Candidates, departure: int, fields: Collection[str], types: Collection[str]
+) -> list[int]:
+    """Return the last steps that led to a departure by a feature's fields, messages or timers.
+
+    ``types`` has the names of those messages and timers. Each kind of step is returned only once.
+    """
+    events = candidates.events
+    nodes = {events[departure]["node"], events[departure].get("src")}
+    steps: dict[Hashable, int] = {}
+    for event_id in reversed(range(max(0, departure - _MAX_SCANNED), departure)):
+        event = events[event_id]
+        if event["kind"] not in STEPS or event["node"] not in nodes:
+            continue
+        values = [event.get("value"), *(effect.get("value") for effect in event.get("effects", ()))]
+        is_own_event = any(type_name(value) in types for value in values)
+        if is_own_event or any(root_field(path) in fields for path in event.get("delta", ())):
+            steps.setdefault((event["kind"], type_name(event.get("value"))), event_id)
+        if len(steps) == _FEATURE_STEPS:
+            break
+    return [*steps.values()]
 
 
 def _rank_steps(candidates: Candidates, chain: Chain) -> list[int]:

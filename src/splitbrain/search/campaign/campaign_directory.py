@@ -20,6 +20,7 @@ from heapq import nsmallest
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from splitbrain._runtime.method_coverage import MethodCoverage
 from splitbrain.scenarios.checks.violation_kinds import HUNG
 from splitbrain.scenarios.runs.manifest import lock_folder
 from splitbrain.scenarios.runs.run_directory import check_writable, ensure_runs_folder, runs_folder
@@ -27,6 +28,7 @@ from splitbrain.search.campaign.definition import Campaign
 from splitbrain.search.campaign.errors import CampaignError, check_empty, refuse_other_version
 from splitbrain.search.campaign.explanations import explain_failures
 from splitbrain.search.campaign.invariant_trials import MIN_RUNS, InvariantTrials
+from splitbrain.search.campaign.ruled_out import ruled_out_notes
 from splitbrain.search.campaign.seed_rows import NOT_RERUN, WORKER_DIED
 from splitbrain.search.campaign.stored_inputs import StoredInputs
 from splitbrain.search.campaign.summary import first_failure_of, summarise, summary_warning
@@ -227,13 +229,18 @@ class Folder:
             self._write_summary(summary)
 
     def add_invariant_notes(self, summary: dict[str, Any]) -> None:
-        """Note the invariants that cannot fail in the result of `finish`, if it is a pass."""
+        """Note what a pass of `finish` cannot have tested, by further runs.
+
+        These are the invariants that cannot fail, and the code that a class's defaults rule out.
+        """
         if summary["verdict"] != "ok":
             return
         trials = InvariantTrials()
         for seed in nsmallest(MIN_RUNS, self._lines):
             trials.add(self._campaign.scenario, seed)
-        if notes := trials.notes():
+        reached = MethodCoverage(map(decode_row, self._sorted_lines()))
+        ruled_out = ruled_out_notes(self._campaign.scenario, sorted(self._lines), reached)
+        if notes := [*trials.notes(), *ruled_out]:
             summary["notes"] = [*summary.get("notes", ()), *notes]
             self._write_summary(summary)
 

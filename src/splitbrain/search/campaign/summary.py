@@ -97,6 +97,10 @@ def summarise(
     if summary["verdict"] == "ok":
         notes += unchecked_log_notes(campaign.scenario)
         notes += weaker_check_notes(campaign.scenario)
+    notes += (
+        f"{file} has changed since the campaign began; these results are for the code as it was"
+        for file in campaign.changed_files()
+    )
     examples = (kind["first"] for kind in totals.failures.values())
     violations = (
         (one["check"], one["rule"])

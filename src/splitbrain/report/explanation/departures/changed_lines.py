@@ -6,38 +6,29 @@ method has it too, or it only passes the arguments on to ``super()``.
 
 from __future__ import annotations
 
-import ast
 import inspect
-import linecache
-import re
 import sys
 from collections import defaultdict
-from collections.abc import Callable, Collection, Iterator
-from types import CodeType, FrameType, FunctionType
+from collections.abc import Callable, Collection
+from types import CodeType, FrameType
 from typing import Any, NamedTuple
 
 from splitbrain._compat.inspection import function_of
-from splitbrain._runtime.error_attribution import SourceLine
-from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.step import CancelTimer, SetTimer, dispatch
-from splitbrain.report.explanation.departures.overrides import Method, Subclass
+from splitbrain.report.explanation.departures.overrides import Method
 from splitbrain.report.explanation.departures.shadow import (
     Behaviour,
     RecordedStep,
     read_fields,
     value_of,
 )
+from splitbrain.report.explanation.departures.statements import (
+    Statement,
+    definition_of,
+    statements_by_line,
+)
 
 _MAX_LINES = 20_000  # per step
-
-
-class Statement(NamedTuple):
-    """A statement without its body. ``text`` is the source as the user wrote it, in one line."""
-
-    line: SourceLine
-    text: str
-    is_decision: bool = False  # a condition, or a value that is returned
-    normalized: str = ""  # as `ast.unparse` writes it, for comparisons
 
 
 class _Line(NamedTuple):
@@ -69,35 +60,29 @@ def changed_statement(step: RecordedStep, override: Method, expected: Behaviour)
     """
     tracer = _Tracer(step)
     methods = dict.fromkeys(line.method for line in tracer.lines if line.override == override)
-    statements = {method: _statements_by_line(method.function) for method in methods}
+    statements = {method: statements_by_line(method.function) for method in methods}
     ran = {
         index: statements[line.method][line.number]
         for index, line in enumerate(tracer.lines)
         if line.override == override and line.number in statements[line.method]
     }
-    original = function_of(inspect.getattr_static(step.subclass.bundled, override.name, None))
-    bundled = _statements_by_line(original) if original else {}
+    original = function_of(inspect.getattr_static(step.subclass.base, override.name, None))
+    bundled = statements_by_line(original) if original else {}
     copied = {one.normalized for one in bundled.values()}
     changed = {index: one for index, one in ran.items() if one.normalized not in copied}
 
     unexpected = tracer.unexpected_lines(expected)
     if acting := unexpected & changed.keys():
-        interfering = acting & tracer.unexpected_lines(expected, _own_event_types(step.subclass))
+        interfering = acting & tracer.unexpected_lines(expected, step.subclass.own_events)
         return changed[min(interfering or acting)]
     # If no statement has changed, one was deleted or moved under another condition.
     suspects = changed or {index: one for index, one in ran.items() if one.is_decision}
     if not suspects:
-        return _definition(override.function)
+        return definition_of(override.function)
     first = min(unexpected, default=len(tracer.lines))
     earlier = [index for index in suspects if index <= first] or [*suspects]
     decisions = [index for index in earlier if suspects[index].is_decision]
     return suspects[max(decisions or earlier)]
-
-
-def _own_event_types(subclass: Subclass) -> set[type]:
-    own = spec_of(subclass.cls)
-    bundled = spec_of(subclass.bundled)
-    return {*own.handlers, *own.timers} - {*bundled.handlers, *bundled.timers}
 
 
 class _Tracer:
@@ -113,7 +98,7 @@ class _Tracer:
         self._process, self._ctx = step.start_over()
         self._methods = {_key(one.function.__code__): one for one in step.subclass.methods}
         self._stack: list[Method] = []
-        self._fields = read_fields(self._process, step.subclass.bundled)
+        self._fields = read_fields(self._process, step.subclass.base)
         # The indexes of the lines during or after which each field changed, and each effect arose.
         self._lines_by_field: defaultdict[str, list[int]] = defaultdict(list)
         self._line_by_effect: list[int] = []
@@ -162,7 +147,7 @@ class _Tracer:
         return self._on_line
 
     def _note_changes(self) -> None:
-        fields = read_fields(self._process, self._step.subclass.bundled)
+        fields = read_fields(self._process, self._step.subclass.base)
         for name, value in fields.items():
             if value is not self._fields[name] and value != self._fields[name]:
                 self._lines_by_field[name].append(len(self.lines) - 1)
@@ -174,76 +159,3 @@ class _Tracer:
 def _key(code: CodeType) -> tuple[str, str]:
     """Identify a function. While a run watches its lines, it has another code object."""
     return code.co_filename, code.co_qualname
-
-
-def _parse(function: FunctionType) -> ast.FunctionDef | None:
-    """Return the definition of a function, or None if it has no source."""
-    code = function.__code__
-    module = ast.parse("".join(linecache.getlines(code.co_filename, function.__globals__)))
-    for node in ast.walk(module):
-        if isinstance(node, ast.FunctionDef):
-            first = min((one.lineno for one in node.decorator_list), default=node.lineno)
-            if first == code.co_firstlineno:
-                return node
-    return None
-
-
-def _definition(function: FunctionType) -> Statement:
-    node = _parse(function)
-    number = function.__code__.co_firstlineno if node is None else node.lineno
-    return Statement(SourceLine.of(function, number), "")
-
-
-def _statements_by_line(function: FunctionType) -> dict[int, Statement]:
-    """Return the statements that say something, by each of their lines."""
-    definition = _parse(function)
-    if definition is None:
-        return {}
-    found: dict[int, Statement] = {}
-    for node in _statements_in(definition):
-        match node:
-            case ast.If(test=last) | ast.While(test=last):
-                keyword = "if" if isinstance(node, ast.If) else "while"
-                text = f"{keyword} {_quote(last, function)}:"
-            case ast.For(target=target, iter=last):
-                text = f"for {_quote(target, function)} in {_quote(last, function)}:"
-            case ast.Expr(value) | ast.Return(value) if _only_passes_on(value):
-                continue
-            case ast.Expr(ast.Constant()) | ast.Return(None) | ast.Pass() | ast.Continue():
-                continue
-            case _ if hasattr(node, "body") or isinstance(node, ast.Match | ast.Break):
-                continue
-            case _:
-                text = _quote(node, function)
-        end = (last if hasattr(node, "body") else node).end_lineno or node.lineno
-        is_decision = isinstance(node, ast.If | ast.While | ast.Return)
-        normalized = ast.unparse(node).partition("\n")[0]
-        statement = Statement(SourceLine.of(function, node.lineno), text, is_decision, normalized)
-        for number in range(node.lineno, end + 1):
-            found.setdefault(number, statement)
-    return found
-
-
-def _quote(node: ast.stmt | ast.expr, function: FunctionType) -> str:
-    """Return the source of a node in one line."""
-    lines = linecache.getlines(function.__code__.co_filename)[node.lineno - 1 : node.end_lineno]
-    encoded = [line.encode() for line in lines]  # columns count bytes
-    encoded[-1] = encoded[-1][: node.end_col_offset]
-    source = b"".join(encoded)[node.col_offset :].decode()
-    if len(lines) > 1 and ("#" in source or "\\\n" in source):  # it cannot be joined
-        return ast.unparse(node)
-    source = re.sub(r"(?<=[(\[{])\n\s*|\n\s*(?=[)\]}])", "", source)
-    return re.sub(r"\n\s*", " ", source)
-
-
-def _statements_in(definition: ast.FunctionDef) -> Iterator[ast.stmt]:
-    return (node for node in ast.walk(definition) if isinstance(node, ast.stmt))
-
-
-def _only_passes_on(value: ast.expr | None) -> bool:
-    """Return whether an expression calls a method of ``super()`` with nothing but variables."""
-    match value:
-        case ast.Call(ast.Attribute(ast.Call(ast.Name("super"))), arguments, keywords):
-            given = [*arguments, *(keyword.value for keyword in keywords)]
-            return all(isinstance(one, ast.Name | ast.Starred) for one in given)
-    return False

@@ -10,11 +10,12 @@ from typing import Any, NamedTuple
 
 from splitbrain._compat.inspection import function_of
 from splitbrain._compat.members import names_of_member
+from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.process.class_under_test import under_test
 
 
 class Method(NamedTuple):
-    """A method that ``owner``, the subclass or one of its bases, adds to the bundled class."""
+    """A method that ``owner``, the subclass or one of its bases, adds to the `Subclass.base`."""
 
     owner: type
     name: str
@@ -25,34 +26,39 @@ class Subclass:
     """A user's process class, and the classes that have fewer of its changes.
 
     Attributes:
+        base: The class with which it is compared: its bundled class, or a parent of the user's.
         methods: All methods that it adds, including its helpers.
-        overrides: Those that the bundled class or the simulator calls.
+        overrides: Those that the base or the simulator calls.
+        own_events: The classes of the messages and timers that only the subclass handles.
     """
 
-    def __init__(self, cls: type) -> None:
-        bundled = under_test(cls).base
-        assert bundled is not None
+    def __init__(self, cls: type, parent: type | None = None) -> None:
+        base = parent or under_test(cls).base
+        assert base is not None
         self.cls = cls
-        self.bundled = bundled
+        self.base = base
+        self.is_base_bundled = parent is None
+        own, inherited = spec_of(cls), spec_of(base)
+        self.own_events = {*own.handlers, *own.timers} - {*inherited.handlers, *inherited.timers}
         self.methods = list(self._find_methods())
         self.overrides = [method for method in self.methods if self._is_override(method)]
         self._undone: dict[Method, type] = {}
 
     def _find_methods(self) -> Iterator[Method]:
         for owner in self.cls.__mro__:
-            if owner not in self.bundled.__mro__:
+            if owner not in self.base.__mro__:
                 for name, member in vars(owner).items():
                     if function := function_of(member):
                         yield Method(owner, name, _undecorated(function, name))
 
     def _is_override(self, method: Method) -> bool:
         is_handler = hasattr(vars(method.owner)[method.name], "__handles__")
-        return is_handler or method.name == "on_start" or hasattr(self.bundled, method.name)
+        return is_handler or method.name == "on_start" or hasattr(self.base, method.name)
 
     def without(self, method: Method | None) -> type:
         """Return the class without one of its `overrides`, or without all of them if given None."""
         if method is None:
-            return self.bundled
+            return self.base
         if method not in self.overrides:  # it belongs to another kind of node
             return self.cls
         if method not in self._undone:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from functools import partial
@@ -11,6 +12,7 @@ from splitbrain.report.explanation.departures.overrides import (
     Subclass,
 )
 from splitbrain.report.explanation.departures.shadow import (
+    Position,
     Stopped,
     Takeover,
     TakingOver,
@@ -41,6 +43,9 @@ _MAX_RERUNS = 16
 PATIENCE = 8
 # A takeover may delay a violation. A short rerun waits this part of the run's duration for it.
 _GRACE = 20
+_FROM_START = Takeover(Position(-1, 0))
+_NEVER = Takeover(Position(sys.maxsize, 0))
+_MAX_STEPS_OF_OTHER_SEEDS = 150_000
 
 
 @dataclass(kw_only=True)
@@ -84,6 +89,8 @@ class Reruns:
         self, run: RunResult, witness: Witness, subclasses: dict[type, Subclass], calm_us: int
     ) -> None:
         self._run = run
+        bare = replace(run.scenario, metrics=(), takes_measures=False)
+        self._scenario = with_deferral(bare, Deferral(is_rerun=True))
         self._subclasses = subclasses
         self._failure = Failure(run, witness.kind)
         self._end_us = run.startup_us + run.scenario.duration_us
@@ -94,6 +101,7 @@ class Reruns:
         self._is_of_safety = not (witness.liveness or self._extensions)
         self._examine_us = witness.time_us + run.scenario.duration_us // _GRACE
         self._steps_left = MAX_RERUN_STEPS
+        self._steps_left_for_seeds = _MAX_STEPS_OF_OTHER_SEEDS
         self._outcomes: dict[Takeover, bool | None] = {}
 
     def is_in_time(self, takeover: Takeover) -> bool | None:
@@ -117,6 +125,44 @@ class Reruns:
         except _NotRepeated:
             return True
 
+    def base_passes(self, seed: int) -> bool:
+        """Return whether the base classes pass a seed, with the subclasses' parameters."""
+        again = self._run_seed(seed, _FROM_START)
+        if again is None or failures(again):
+            return False
+        # A base that does nothing violates nothing, so it must at least have held in this seed.
+        return seed != self._run.seed or self._was_checked_in(again)
+
+    def subclass_fails(self, seed: int) -> bool:
+        """Return whether another seed with the same faults fails too."""
+        again = self._run_seed(seed, _NEVER)
+        return again is not None and bool(failures(again))
+
+    def _was_checked_in(self, again: RunResult) -> bool:
+        of_check = (one for name, one in again.checks if CheckName.parse(name).id == self._check_id)
+        return all(result.verdict == "ok" for result in of_check)
+
+    def _run_seed(self, seed: int, takeover: Takeover) -> RunResult | None:
+        """Run the same faults with any seed. Return None if the budget is spent."""
+
+        def may_go_on(_: int) -> bool:
+            self._steps_left_for_seeds -= 1
+            return self._steps_left_for_seeds > 0
+
+        def prepare(cluster: Cluster) -> None:
+            TakingOver(self._subclasses, cluster, takeover, may_go_on)
+
+        check = partial(check_with, self._extensions)
+        try:
+            simulator = self._simulator(prepare)
+            return simulator.run_variant(self._scenario, seed, check=check, is_shown=True)
+        except Stopped:
+            return None
+
+    def _simulator(self, prepare: Callable[[Cluster], None]) -> _Simulator:
+        plan = self._run.initial_plan
+        return _Simulator(trace=False, plan=plan, prepare=prepare, probing="in-place")
+
     def _simulate(self, takeover: Takeover, *, is_short: bool = False) -> bool | None:
         run = self._run
         # A stall would be simulated until its deadline, which is many times as long as the run.
@@ -130,11 +176,7 @@ class Reruns:
             self._failure.limit_checks(cluster)
             TakingOver(self._subclasses, cluster, takeover, may_go_on)
 
-        simulator = _Simulator(
-            trace=False, plan=run.initial_plan, prepare=prepare, probing="in-place"
-        )
-        scenario = replace(run.scenario, metrics=(), takes_measures=False)
-        scenario = with_deferral(scenario, Deferral(is_rerun=True))
+        simulator, scenario = self._simulator(prepare), self._scenario
         if self._is_of_safety:
             simulator.examine = partial(self._examine, is_short=is_short)
             simulator.examine_us = self._examine_us

@@ -21,14 +21,15 @@ from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
 from splitbrain.report.explanation.departures.changed_lines import (
-    Statement,
     acting_overrides,
     changed_statement,
 )
+from splitbrain.report.explanation.departures.features import Feature, feature_of
 from splitbrain.report.explanation.departures.overrides import (
     Method,
     Subclass,
 )
+from splitbrain.report.explanation.departures.parents import choose_bases, own_ancestors
 from splitbrain.report.explanation.departures.reruns import PATIENCE, Reruns
 from splitbrain.report.explanation.departures.shadow import (
     Behaviour,
@@ -38,6 +39,7 @@ from splitbrain.report.explanation.departures.shadow import (
     Stopped,
     Takeover,
 )
+from splitbrain.report.explanation.departures.statements import Statement, definition_of
 from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.runner import repeat_run
 
@@ -62,27 +64,36 @@ class Finding(NamedTuple):
     expected: Behaviour
     is_cause: bool
     is_persistent: bool
+    feature: Feature | None = None
 
 
 def subclasses_in(run: RunResult) -> list[type]:
-    """Return the classes of a simulated run's nodes that extend a bundled protocol."""
+    """Return the classes of a simulated run's nodes that extend a protocol, ours or the user's."""
     if run.on != "simulator":
         return []
     classes = dict.fromkeys(type(node.process) for node in run.cluster.nodes.values())
-    return [cls for cls in classes if under_test(cls).is_subclass]
+    return [cls for cls in classes if under_test(cls).is_subclass or any(own_ancestors(cls))]
 
 
 def find_departure(run: RunResult, witness: Witness, events: LazyEvents) -> Finding | None:
     """Return the departure that led to a failure, or None if there is none to show."""
-    subclasses = {cls: Subclass(cls) for cls in subclasses_in(run)}
     calm_us = _last_change_of_faults(run, witness.time_us) if witness.liveness else witness.time_us
+    reruns_of = partial(Reruns, run, witness, calm_us=calm_us)
+    subclasses, is_conclusive = choose_bases(subclasses_in(run), run.seed, reruns_of)
+    if not subclasses:
+        return None
     shadow = _compare(run, subclasses, events, calm_us, witness.time_us)
     if shadow is None or not shadow.differing:
         return None
-    reruns = Reruns(run, witness, subclasses, calm_us)
     is_cut_short = shadow.is_stopped and shadow.position.time_us <= witness.time_us
     uncompared = shadow.position if is_cut_short or run.error is not None else None
-    return _Search(shadow, witness, reruns, calm_us).find(uncompared)
+    finding = _Search(shadow, witness, reruns_of(subclasses), calm_us).find(uncompared)
+    if finding is None:
+        return None
+    if feature := feature_of(finding.override, finding.step.subclass):
+        statement = definition_of(finding.override.function)
+        return finding._replace(statement=statement, is_cause=False, feature=feature)
+    return finding._replace(is_cause=finding.is_cause and is_conclusive)
 
 
 def _last_change_of_faults(run: RunResult, before_us: int) -> int:

@@ -177,7 +177,7 @@ def _behaviour(
     for timer, effect in last_by_timer.items():
         if isinstance(effect, SetTimer) or timer in pending:
             kept.append(effect)
-    return Behaviour(read_fields(process, subclass.bundled), kept)
+    return Behaviour(read_fields(process, subclass.base), kept)
 
 
 def _copy(process: Any) -> Any:
@@ -193,7 +193,7 @@ def _dispatch_without(
     method: Method | None, subclass: Subclass, process: Any, event: Event, ctx: Context
 ) -> None:
     """Run a step on the subclass's process, with one override undone, or with all of them."""
-    classes = (subclass.without(method), subclass.bundled)
+    classes = (subclass.without(method), subclass.base)
     cls = next((one for one in classes if not _lacks_handler(one, subclass.cls, event)), None)
     if cls is None:
         return

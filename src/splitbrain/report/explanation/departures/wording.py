@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from functools import partial
 from typing import Any
 
@@ -18,8 +18,9 @@ from splitbrain.report.explanation.model import Departure, Location
 from splitbrain.report.explanation.values import ABSENT, Phrase, Subject, format_payload
 from splitbrain.report.explanation.witness import Witness
 from splitbrain.report.number_format import duration
+from splitbrain.scenarios.process.class_under_test import under_test
 
-_VALUE_WIDTH = 48
+_VALUE_WIDTHS = (48, 160)
 _MAX_CHANGES_PER_FIELD = 2
 _MAX_PARTS = 8
 _VERBS = {Send: "send", Reply: "return", Observe: "emit", SetTimer: "set", CancelTimer: "cancel"}
@@ -28,7 +29,16 @@ _VERBS = {Send: "send", Reply: "return", Observe: "emit", SetTimer: "set", Cance
 def describe_departure(finding: Finding, witness: Witness, subject: Subject) -> Departure:
     """Return a departure as a part of an explanation."""
     step = finding.step
-    writer = _Writer(finding, witness, subject)
+    subclass = step.subclass
+    for width in _VALUE_WIDTHS:  # two long values may differ only in what is cut off
+        writer = _Writer(finding, witness, subject, width)
+        did = writer.contrast(step.own, finding.expected)
+        would = writer.contrast(finding.expected, step.own, subclass.own_events)
+        if did != would:
+            break
+    else:
+        would = ("the same, but with other values",)
+    bundled = under_test(subclass.cls).base
     return Departure(
         event=step.event_id,
         time_us=step.position.time_us,
@@ -36,29 +46,39 @@ def describe_departure(finding: Finding, witness: Witness, subject: Subject) -> 
         method=finding.override.name,
         location=Location(*finding.statement.line),
         statement=finding.statement.text,
-        did=writer.contrast(step.own, finding.expected),
-        bundled_class=step.subclass.bundled.__name__,
-        bundled_would=writer.contrast(finding.expected, step.own),
+        did=did,
+        bundled_class="" if bundled is None else bundled.__name__,
+        bundled_would=would,
         is_cause=finding.is_cause,
         is_persistent=finding.is_persistent,
+        parent_class="" if subclass.is_base_bundled else subclass.base.__name__,
+        feature=() if finding.feature is None else finding.feature.methods,
     )
 
 
 class _Writer:
-    def __init__(self, finding: Finding, witness: Witness, subject: Subject) -> None:
-        bundled = finding.step.subclass.bundled
+    def __init__(self, finding: Finding, witness: Witness, subject: Subject, width: int) -> None:
+        self._width = width
+        bundled = finding.step.subclass.base
         self._before = read_fields(finding.step.before, bundled)
         self._important = (*witness.fields, *spec_of(bundled).durable)
         self._sets = witness.sets
         self._subject = subject
 
-    def contrast(self, one: Behaviour, other: Behaviour) -> tuple[str, ...]:
-        """Say what only ``one`` does. Bookkeeping fields and timers come last."""
+    def contrast(
+        self, one: Behaviour, other: Behaviour, unknown: Collection[type] = ()
+    ) -> tuple[str, ...]:
+        """Say what only ``one`` does. Bookkeeping fields and timers come last.
+
+        ``unknown`` has the classes of the messages and timers that its class does not have.
+        """
         names = one.differing_fields(other)
         important = [name for name in names if root_field(name) in self._important]
         important.sort(key=lambda name: self._important.index(root_field(name)))
-        extra = one.extra_effects(other)
-        missing = other.extra_effects(one)
+        extra, missing = (
+            [effect for effect in effects if type(value_of(effect)) not in unknown]
+            for effects in (one.extra_effects(other), other.extra_effects(one))
+        )
         timers = [item for item in extra if isinstance(item, SetTimer | CancelTimer)]
         outputs = [item for item in extra if not isinstance(item, SetTimer | CancelTimer)]
         # A counter or a flag says more at a glance than a table does.
@@ -77,11 +97,11 @@ class _Writer:
             ]
         if len(parts) > _MAX_PARTS:
             parts[_MAX_PARTS:] = ["…"]
-        return tuple(parts)
+        return tuple(parts) or ("does none of this",)
 
     def _changes(self, name: str, one: Behaviour, other: Behaviour) -> list[str]:
         """Describe the changes of a field that only ``one`` makes."""
-        text = partial(Phrase.of, width=_VALUE_WIDTH, subject=self._subject)
+        text = partial(Phrase.of, width=self._width, subject=self._subject)
         shown = self._own_changes(name, one, other)[:_MAX_CHANGES_PER_FIELD]
         return [
             f"removes {change.name}"
@@ -142,10 +162,10 @@ class _Writer:
         alike = (one for one in others if type(value_of(one)) is type(value_of(effect)))
         other = next((to_json_data(value_of(one)) for one in alike), value)
         text = self._format(value)
-        if type_name(value) and other != value and len(text) > _VALUE_WIDTH:
+        if type_name(value) and other != value and len(text) > self._width:
             differing = {key: part for key, part in value.items() if part != other.get(key)}
             return self._format({"$": value["$"], **differing}).removesuffix(")") + ", …)"
         return text
 
     def _format(self, value: Any) -> str:
-        return format_payload(value, _VALUE_WIDTH, self._subject)
+        return format_payload(value, self._width, self._subject)

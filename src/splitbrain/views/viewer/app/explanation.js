@@ -35,8 +35,9 @@ const fact = (name, lines) => lines.length > 0 && [sb.el('dt', {}, name), sb.el(
 
 const effectList = (effects) => effects.map((effect) => [sb.el('span', { class: 'effect' }, effect), ' ']);
 
-const departureSummary = ({ method, location, bundled_class: bundled }) => [
-  sb.el('b', {}, method), ` departs from ${bundled} in step ${steps().findIndex(sb.isDeparture) + 1}, at `, source(location), '.',
+const departureSummary = ({ method, location, bundled_class: bundled, parent_class: parent, feature }) => [
+  sb.el('b', {}, method), ` departs from ${parent || bundled} in step ${steps().findIndex(sb.isDeparture) + 1}, at `, source(location), '.',
+  feature?.length > 0 && ` That step may be right. The bug may be in any of these methods: ${feature.join(', ')}.`,
 ];
 
 const summary = ({ check, property, happened, time_us: us, faults, notes, state, frames, departure }) => {
@@ -58,11 +59,11 @@ const summary = ({ check, property, happened, time_us: us, faults, notes, state,
   );
 };
 
-const departureBox = ({ method, statement, did, bundled_would: would, is_cause: isCause, is_persistent: isPersistent }) => sb.el(
+const departureBox = ({ method, statement, did, bundled_would: would, is_cause: isCause, is_persistent: isPersistent, parent_class: parent }) => sb.el(
   'dl', { class: 'departure' },
   fact(isCause ? 'Cause' : 'Difference', [[`${isPersistent ? 'From here on, in' : 'In'} `, sb.el('b', {}, method), statement && [': ', sb.el('code', {}, statement)]]]),
   fact('Yours', [effectList(did)]),
-  fact('Bundled', [effectList(would)]),
+  fact(parent ? 'Parent' : 'Bundled', [effectList(would)]),
 );
 
 const stepItem = (step, at) => sb.el(
