@@ -56,7 +56,7 @@ def test_every_seed_keeps_the_default_of_the_class(cls, field, value):
 
 def test_a_class_with_a_low_k_gets_every_way_of_losing_interest():
     scenario = sb.load("fuzz-gossip", protocol=own.OneContact)
-    processes = [first_process(scenario, seed) for seed in range(1, 5)]
+    processes = [first_process(scenario, seed) for seed in range(1, 26)]
     assert {(process.removal, process.counting) for process in processes} == {
         ("feedback", "counter"),
         ("feedback", "coin"),
