@@ -106,6 +106,16 @@ def method_outcomes(cluster: Cluster) -> dict[str, str | None]:
     return cluster.get_or_create_shared_state(MethodCalls).outcomes
 
 
+def methods_called(cluster: Cluster) -> set[str]:
+    """Return the labels of the user's methods that a finished run called."""
+    return {label for label, outcome in method_outcomes(cluster).items() if outcome is None}
+
+
+def method_labels(cls: type) -> set[str]:
+    """Return the labels of the methods that a class has from the user's classes."""
+    return {method.label for method in _user_methods(cls)}
+
+
 def unreached_lines(cluster: Cluster) -> dict[str, UnreachedLines]:
     """Return the field ``unreached_lines`` of a finished run's row; see `MethodCoverage`."""
     return cluster.get_or_create_shared_state(MethodCalls).unreached
@@ -154,13 +164,23 @@ def _discarded_constructors(classes: Sequence[type]) -> Iterator[_Method]:
                 members["__init__"] = spec_of(owner).discarded_init
             for name in ("__init__", "__post_init__"):
                 function = function_of(members.get(name))
-                # `dataclass` generates a constructor, which has no file.
-                if function is None or function.__code__.co_filename.startswith("<string"):
-                    continue
+                if function is None or function.__module__ != owner.__module__:
+                    continue  # such as the constructor that `typing.Protocol` supplies
+                if function.__code__.co_filename.startswith("<string"):
+                    continue  # `dataclass` has generated it
                 method = _Method(cls, owner, name, function)
-                is_called = name != "__init__" and _is_mentioned(method, [cls])
-                if not (is_bundled(function) or is_called or _is_silenced(method)):
+                if not (is_bundled(function) or _is_called_by_hand(method) or _is_silenced(method)):
                     yield method
+
+
+def _is_called_by_hand(constructor: _Method) -> bool:
+    """Return whether an ordinary method calls a constructor, as in ``Mixin.__init__(self)``."""
+    if constructor.name != "__init__":
+        return _is_mentioned(constructor, [constructor.cls])
+    if "__splitbrain__" in vars(constructor.owner):  # its constructor has been replaced
+        return False
+    methods = (one for one in _user_methods(constructor.cls) if one.name != "__init__")
+    return any("__init__" in names_used(one.function) for one in methods)
 
 
 def _is_variant(cls: type) -> bool:

@@ -179,7 +179,25 @@ def describe_error(error: BaseException) -> str:
             close = get_close_matches(error.name, known, 1)
             hint = f"did you mean {close[0]}?" if close else f"it has {', '.join(known)}"
             return f"AttributeError: ctx has no attribute {error.name!r}; {hint}"
+    if isinstance(error, AttributeError) and _is_set_by_constructor(error.obj, error.name or ""):
+        advice = "a process's constructor never runs, so declare the field and set it in on_start"
+        return f"AttributeError: {error}; {advice}"
     return f"{type(error).__name__}: {error}"
+
+
+def _is_set_by_constructor(process: object, name: str) -> bool:
+    """Return whether a constructor that a user wrote for a process class assigns an attribute."""
+    if not hasattr(type(process), "__splitbrain__"):
+        return False
+    for cls in type(process).__mro__:
+        members = vars(cls)
+        init = (
+            spec_of(cls).discarded_init if "__splitbrain__" in members else members.get("__init__")
+        )
+        for function in filter(inspect.isfunction, (init, members.get("__post_init__"))):
+            if list(lines_storing(function.__code__, name)):
+                return True
+    return False
 
 
 def error_location(error: BaseException, process: Any = None, event: Event | None = None) -> str:

@@ -1,6 +1,7 @@
 """Keeps the source of a user's class as it was when the class was loaded.
 
-A user often edits the file while a campaign runs. A report must still quote the code that ran.
+A user often edits the file while a campaign runs, or after a notebook has imported it. A report
+must quote the code that ran, or nothing.
 """
 
 from __future__ import annotations
@@ -8,36 +9,87 @@ from __future__ import annotations
 import linecache
 import sys
 import tokenize
+import warnings
 from collections.abc import Iterable
 from contextlib import suppress
-from types import FunctionType
+from importlib.machinery import SourceFileLoader
+from inspect import isclass
+from types import FunctionType, ModuleType
+from typing import NamedTuple
 
-_LINES_BY_FILE: dict[str, list[str]] = {}
+from splitbrain._compat.inspection import function_of
+from splitbrain._runtime.first_call import real_code
+from splitbrain._runtime.introspection.code_names import nested_code
+
+
+class _Source(NamedTuple):
+    """The text of a module, which is None if it had been edited before we could read it.
+
+    ``spec`` tells whether the module has been reloaded since, as each reload makes a new one.
+    """
+
+    module: ModuleType
+    spec: object
+    lines: list[str] | None
+
+
+_SOURCES_BY_FILE: dict[str, _Source] = {}
 
 
 def remember_sources(classes: Iterable[type]) -> None:
-    """Read the files that define these classes, which have just been loaded."""
+    """Read the files that define these classes, once for each time that they are imported."""
     for cls in classes:
         module = sys.modules.get(cls.__module__)
-        if file := getattr(module, "__file__", None):
-            linecache.checkcache(file)  # the module may have been edited and then reloaded
-            _LINES_BY_FILE[file] = linecache.getlines(file, vars(module))
+        file = getattr(module, "__file__", None)
+        if module is None or not file:
+            continue
+        known = _SOURCES_BY_FILE.get(file)
+        if known is None or known.module is not module or known.spec is not module.__spec__:
+            linecache.checkcache(file)
+            lines = linecache.getlines(file, vars(module))
+            is_edited = bool(lines) and _has_other_code(module, file, lines)
+            _SOURCES_BY_FILE[file] = _Source(module, module.__spec__, None if is_edited else lines)
+
+
+def _has_other_code(module: ModuleType, file: str, lines: list[str]) -> bool:
+    """Return whether a module's classes have a method that these lines do not compile to."""
+    if type(module.__loader__) is not SourceFileLoader:  # pytest's loader rewrites assertions
+        return False
+    try:
+        with warnings.catch_warnings(action="ignore"):  # the import has shown them
+            compiled = compile("".join(lines), file, "exec", dont_inherit=True)
+    except (SyntaxError, ValueError):
+        return True
+    expected = set(nested_code(compiled))
+    names = {code.co_name for code in expected}
+    # A reload leaves the classes that the file no longer defines.
+    classes = [one for name, one in vars(module).items() if name in names and isclass(one)]
+    functions = (function_of(member) for cls in classes for member in vars(cls).values())
+    loaded = (real_code(function) for function in functions if function is not None)
+    return any(code.co_filename == file and code not in expected for code in loaded)
 
 
 def source_lines(function: FunctionType) -> list[str]:
-    """Return the lines of a function's file, as it was when its class was loaded."""
+    """Return the lines of a function's file as they were loaded, or none if they are lost."""
     file = function.__code__.co_filename
-    return _LINES_BY_FILE.get(file) or linecache.getlines(file, function.__globals__)
+    if known := _SOURCES_BY_FILE.get(file):
+        return known.lines or []
+    return linecache.getlines(file, function.__globals__)
 
 
 def changed_files(classes: Iterable[type]) -> list[str]:
     """Return the files of these classes that no longer have the text that was loaded."""
     files = (getattr(sys.modules.get(cls.__module__), "__file__", "") for cls in classes)
-    changed = []
-    for file in dict.fromkeys(files):
-        if _LINES_BY_FILE.get(file):
-            # A module from an archive has no file, and one that is being saved may be anything.
-            with suppress(OSError, SyntaxError, UnicodeError), tokenize.open(file) as source:
-                if source.read().rstrip() != "".join(_LINES_BY_FILE[file]).rstrip():
-                    changed.append(file)
-    return changed
+    return [file for file in dict.fromkeys(files) if _has_changed(file)]
+
+
+def _has_changed(file: str) -> bool:
+    known = _SOURCES_BY_FILE.get(file)
+    if known is None or known.lines == []:
+        return False
+    if known.lines is None:
+        return True
+    # A module from an archive has no file, and one that is being saved may be anything.
+    with suppress(OSError, SyntaxError, UnicodeError), tokenize.open(file) as source:
+        return source.read().rstrip() != "".join(known.lines).rstrip()
+    return False

@@ -87,7 +87,7 @@ class CountsAndMutes(PushHeartbeat):
     @on_timer(Tick)
     def tick(self, ctx, t):
         self.ticks += 1
-        ctx.set_timer(t, after=700_000)
+        ctx.set_timer(t, after=self.interval_us)
 
 
 class BeatsOnOwnTimer(PushHeartbeat):
@@ -114,6 +114,66 @@ def test_small_bug_keeps_its_line_beside_a_timer_that_cannot_affect_the_protocol
 def test_same_line_is_not_the_cause_beside_a_timer_that_can():
     departure = explained(BeatsOnOwnTimer).departure
     assert (departure.is_cause, departure.feature) == (False, ("on_start", "tick"))
+
+
+class Budgets(PushHeartbeat):
+    """Its timer only refills a field, but it stops doing so."""
+
+    budget: int = volatile(0)
+
+    def on_start(self, ctx):
+        super().on_start(ctx)
+        ctx.set_timer(Tick(), after=1)
+
+    def disseminate_heartbeat(self, ctx):
+        if self.budget > 0:
+            self.budget -= 1
+            super().disseminate_heartbeat(ctx)
+
+    @on_timer(Tick)
+    def refill(self, ctx, t):
+        self.budget = 2
+        if self.sequence < 4:
+            ctx.set_timer(t, after=self.interval_us)
+
+
+def test_timer_that_fills_a_field_of_another_method_is_part_of_the_feature():
+    departure = explained(Budgets).departure
+    assert not departure.is_cause and "refill" in departure.feature
+
+
+class Bits:
+    @staticmethod
+    def count(number):
+        ones = 0
+        while number:
+            ones += number % 2
+            number //= 2
+        return ones
+
+
+def checksum(heartbeat):
+    total = Bits.count(heartbeat.sequence)
+    total += heartbeat.generation - 1  # the bug
+    return total
+
+
+def is_intact(heartbeat):
+    expected = Bits.count(heartbeat.sequence)
+    found = checksum(heartbeat)
+    return found == expected
+
+
+class Verifies(PushHeartbeat):
+    def receive_heartbeat(self, ctx, src, m):
+        if is_intact(m):
+            super().receive_heartbeat(ctx, src, m)
+
+
+def test_functions_and_helper_classes_outside_the_process_are_part_of_the_feature():
+    departure = explained(Verifies).departure
+    assert not departure.is_cause
+    assert set(departure.feature) == {"receive_heartbeat", "is_intact", "checksum", "Bits.count"}
 
 
 @pytest.mark.parametrize("cls", [CountsAndMutes, BeatsOnOwnTimer])
@@ -187,6 +247,45 @@ def test_parent_that_fails_too_gives_way_to_its_own_parent():
 def test_no_parent_is_tried_under_multiple_inheritance():
     departure = explained(WithMixin).departure
     assert (departure.parent_class, departure.is_cause) == ("", False)
+
+
+class Shared(PushHeartbeat):
+    pass
+
+
+class IgnoresRestarted(Shared):
+    def receive_heartbeat(self, ctx, src, m):
+        if m.generation == 1:
+            super().receive_heartbeat(ctx, src, m)
+
+
+def test_parent_without_methods_gives_way_to_the_bundled_class():
+    departure = explained(IgnoresRestarted).departure
+    assert (departure.parent_class, departure.is_cause) == ("", True)
+
+
+class Dormant(PushHeartbeat):
+    """Passes, because its broken filter is switched off."""
+
+    def filters(self):
+        return False
+
+    def accepts(self, m):
+        return m.generation == 1
+
+    def receive_heartbeat(self, ctx, src, m):
+        if not self.filters() or self.accepts(m):
+            super().receive_heartbeat(ctx, src, m)
+
+
+class Enables(Dormant):
+    def filters(self):
+        return True
+
+
+def test_line_that_enables_untested_code_of_the_parent_is_not_the_cause():
+    departure = explained(Enables).departure
+    assert (departure.parent_class, departure.is_cause) == ("Dormant", False)
 
 
 class RarelyMute(PushHeartbeat):

@@ -1,6 +1,8 @@
 """A report is about the code that ran, and says why some of it did not."""
 
+import importlib
 import sys
+from typing import Protocol
 
 import pytest
 
@@ -48,6 +50,26 @@ def test_campaign_says_that_a_file_has_changed_only_if_it_has(deaf):
     assert f"{file.name} has changed" in str(sb.campaign(scenario, 1).summary["notes"])
 
 
+def test_loading_another_class_does_not_replace_the_source_that_ran(deaf):
+    file, scenario = deaf
+    module = sys.modules[file.stem]
+    file.write_text(DEAF.replace("== 1", ">= 1"))
+    module.Alias = module.Deaf
+    sb.load({"protocol": f"{file.stem}:Alias", **RESTART})
+    assert explain(sb.run(scenario)).departure.statement == "if m.generation == 1:"
+
+
+def test_file_that_was_fixed_between_its_import_and_its_first_run_is_not_quoted(deaf):
+    file, _ = deaf
+    file.write_text(DEAF + "\n\nclass Later(Deaf):\n    pass\n")
+    importlib.reload(sys.modules[file.stem])
+    file.write_text(file.read_text().replace("== 1", ">= 1"))
+    scenario = sb.load({"protocol": f"{file.stem}:Later", **RESTART})
+    departure = explain(sb.run(scenario)).departure
+    assert departure.method == "receive_heartbeat" and ">=" not in departure.statement
+    assert f"{file.name} has changed" in str(sb.campaign(scenario, 1).summary["notes"])
+
+
 class Configured(PushHeartbeat):
     def __init__(self, **parameters):
         super().__init__(**parameters, interval_us=1)
@@ -92,6 +114,50 @@ def test_constructor_of_a_class_written_from_scratch_is_named_too():
 
 def test_constructor_that_the_class_calls_itself_is_not_named():
     assert "never ran" not in notes_on(ValidatedAtStart, **RESTART)
+
+
+class Hook(Protocol):
+    pass
+
+
+class WithInterface(PushHeartbeat, Hook):
+    pass
+
+
+class Checks:
+    def __init__(self):
+        assert self.peers
+
+
+class CallsMixin(PushHeartbeat, Checks):
+    def on_start(self, ctx):
+        Checks.__init__(self)
+        super().on_start(ctx)
+
+
+@pytest.mark.parametrize("cls", [WithInterface, CallsMixin])
+def test_constructor_of_an_interface_or_one_that_is_called_by_hand_is_not_named(cls):
+    assert "never ran" not in notes_on(cls, **RESTART)
+
+
+class CountsBeats(PushHeartbeat):
+    def __init__(self):
+        self.sent = 0
+
+    def disseminate_heartbeat(self, ctx):
+        self.sent += 1
+
+
+class Misspells(CountsBeats):
+    def disseminate_heartbeat(self, ctx):
+        self.snet += 1
+
+
+@pytest.mark.parametrize(("cls", "is_named"), [(CountsBeats, True), (Misspells, False)])
+def test_missing_attribute_is_blamed_on_the_constructor_only_if_that_sets_it(cls, is_named):
+    run = sb.run({"protocol": f"{__name__}:{cls.__name__}", **RESTART}, raises=False)
+    assert "has no attribute" in str(run.error)
+    assert ("constructor never runs" in str(run.error)) == is_named
 
 
 class KeepsWholeLog(RaftServer):

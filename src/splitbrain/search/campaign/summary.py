@@ -98,7 +98,7 @@ def summarise(
         notes += unchecked_log_notes(campaign.scenario)
         notes += weaker_check_notes(campaign.scenario)
     notes += (
-        f"{file} has changed since the campaign began; these results are for the code as it was"
+        f"{file} has changed since it was loaded; run the campaign again to test it as it is now"
         for file in campaign.changed_files()
     )
     examples = (kind["first"] for kind in totals.failures.values())

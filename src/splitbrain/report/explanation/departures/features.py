@@ -6,15 +6,20 @@ handler prevents the failure, but only because it switches the whole feature off
 any bug in the feature, so it does not say which line is wrong, and neither may the report.
 
 The rule reads only the code. It begins at the blamed override, and follows the helpers, fields,
-messages and timers that the subclass has added to every method that shares one of them.
+messages and timers that the subclass has added to every method that shares one of them. The user's
+functions and classes that these methods use count as a part of them.
 """
 
 from __future__ import annotations
 
 import inspect
+from collections.abc import Iterator
+from types import FunctionType
 from typing import NamedTuple
 
 from splitbrain._compat.inspection import function_of, names_used
+from splitbrain._runtime.error_attribution import is_user_code
+from splitbrain._runtime.introspection.none_analysis import is_bundled
 from splitbrain.protocols.spec import spec_of
 from splitbrain.report.explanation.departures.overrides import Method, Subclass
 from splitbrain.report.explanation.departures.statements import statements_by_line
@@ -45,11 +50,15 @@ def feature_of(override: Method, subclass: Subclass) -> Feature | None:
     while more := {name for names in links.values() if names & reached for name in names} - reached:
         reached |= more
     methods = [one for one in subclass.methods if one == override or links[one] & reached]
+    functions = dict.fromkeys(one for method in methods for one in _functions_used(method.function))
     changed_statements = sum(_count_changed(one, subclass.base) for one in methods)
+    changed_statements += sum(map(_count_statements, functions))
     if changed_statements <= _MAX_STATEMENTS_OF_EDIT and not reached & events:
         return None
-    names = tuple(dict.fromkeys(one.name for one in methods))
-    return Feature(names, frozenset(reached & fields), frozenset(reached & events))
+    names = [one.name for one in methods] + [one.__qualname__ for one in functions]
+    return Feature(
+        tuple(dict.fromkeys(names)), frozenset(reached & fields), frozenset(reached & events)
+    )
 
 
 def _own_fields(subclass: Subclass) -> set[str]:
@@ -66,6 +75,9 @@ def _can_act(event: type, subclass: Subclass) -> bool:
     spec = spec_of(subclass.base)
     inherited_timers = {timer.__name__ for timer in spec.timers}
     members = {*spec.declared, *dir(subclass.base), *(one.name for one in subclass.methods)}
+    members -= spec.params.keys()  # a handler can only read those
+    others = (one for one in subclass.methods if one.name != handler.__name__)
+    members |= _own_fields(subclass) & {name for one in others for name in _names_in(one)}
     # A function that is given the context or the process could do anything.
     calls_function = any(inspect.isfunction(handler.__globals__.get(name)) for name in names)
     return calls_function or not names.isdisjoint(_OUTPUTS | inherited_timers | members)
@@ -79,18 +91,40 @@ def _handled(method: Method, subclass: Subclass) -> set[str]:
 
 
 def _names_in(method: Method) -> set[str]:
-    """Return the names that a method uses, also in the functions of its module that it calls."""
-    function = method.function
-    names = names_used(function)
-    for name in [*names]:
-        value = function.__globals__.get(name)
-        if inspect.isfunction(value) and value.__globals__ is function.__globals__:
-            names |= names_used(value)
-        elif isinstance(value, type):  # it may have been imported under another name
-            names.add(value.__name__)
-        elif name in function.__globals__:  # such as a timer that is made only once
-            names.add(type(value).__name__)
+    """Return the names that a method uses, also in the user's functions that it calls."""
+    names = set()
+    for function in (method.function, *_functions_used(method.function)):
+        for name in names_used(function):
+            names.add(name)
+            value = function.__globals__.get(name)
+            if isinstance(value, type):  # it may have been imported under another name
+                names.add(value.__name__)
+            elif name in function.__globals__:  # such as a timer that is made only once
+                names.add(type(value).__name__)
     return names
+
+
+def _functions_used(method: FunctionType) -> list[FunctionType]:
+    """Return the user's functions outside the process class that a method can reach by name."""
+    reached = [method]
+    for function in reached:
+        for name in sorted(names_used(function)):
+            found = _functions_of(function.__globals__.get(name))
+            reached += [one for one in found if one not in reached]
+    return reached[1:]
+
+
+def _functions_of(value: object) -> Iterator[FunctionType]:
+    """Yield a function of the user's, or the methods of a helper class."""
+    is_helper_class = isinstance(value, type) and not hasattr(value, "__splitbrain__")
+    for member in vars(value).values() if is_helper_class else [value]:
+        function = function_of(member)
+        if function and is_user_code(function.__code__.co_filename) and not is_bundled(function):
+            yield function
+
+
+def _count_statements(function: FunctionType) -> int:
+    return len({one.line for one in statements_by_line(function).values()})
 
 
 def _count_changed(method: Method, base: type) -> int:

@@ -4,7 +4,8 @@ Suppose that ``Batching`` is a feature of Raft that passes, and that ``Eager(Bat
 line of it. Against the bundled Raft, all of the feature differs. Against ``Batching``, only that
 line does. But a parent may have a rare bug, which a harmless subclass meets only because it shifts
 the timing. So the parent must pass several seeds with the same faults, and the subclass must fail
-in some of them. Otherwise the evidence is too weak to call its line the cause.
+in some of them. Those seeds must also call each of the parent's methods that the failing run
+called. Otherwise the evidence is too weak to call the subclass's line the cause.
 """
 
 from __future__ import annotations
@@ -15,6 +16,7 @@ from typing import NamedTuple
 from splitbrain.report.explanation.departures.overrides import Subclass
 from splitbrain.report.explanation.departures.reruns import Reruns
 from splitbrain.scenarios.process.class_under_test import under_test
+from splitbrain.scenarios.process.user_methods import method_labels
 
 # If both classes fail equally often, whatever that rate is, these numbers blame the subclass for at
 # most one failure in seventy.
@@ -48,12 +50,15 @@ def choose_bases(
     other_seeds = range(seed + 1, seed + 1 + _OTHER_SEEDS)
     for cls in classes:
         for ancestor in own_ancestors(cls):
+            if cls in bundled and not method_labels(ancestor):
+                break  # it behaves as the bundled class, which needs no trial
             subclasses = {cls: Subclass(cls, ancestor)}
             reruns = reruns_of(subclasses)
             if all(reruns.base_passes(one) for one in (seed, *other_seeds)):
-                return Comparison(
-                    subclasses, _fails_often(reruns, other_seeds[:_SEEDS_OF_SUBCLASS])
+                is_conclusive = reruns.has_tested(ancestor) and _fails_often(
+                    reruns_of(subclasses), other_seeds[:_SEEDS_OF_SUBCLASS]
                 )
+                return Comparison(subclasses, is_conclusive)
     return Comparison(bundled)
 
 

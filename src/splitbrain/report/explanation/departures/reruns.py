@@ -24,6 +24,7 @@ from splitbrain.scenarios.checks.evaluation import evaluate_checks, with_checks
 from splitbrain.scenarios.checks.registry import with_deferral
 from splitbrain.scenarios.checks.search_budget import Deferral, has_unfinished_search
 from splitbrain.scenarios.checks.violation_kinds import failures
+from splitbrain.scenarios.process.user_methods import method_labels, methods_called
 from splitbrain.scenarios.runner import ScenarioSimulator
 from splitbrain.scenarios.verdict.conclusion import check_with
 from splitbrain.scenarios.verdict.recovery_probe import RecoveryProbe
@@ -102,6 +103,7 @@ class Reruns:
         self._examine_us = witness.time_us + run.scenario.duration_us // _GRACE
         self._steps_left = MAX_RERUN_STEPS
         self._steps_left_for_seeds = _MAX_STEPS_OF_OTHER_SEEDS
+        self._called_by_bases: set[str] = set()
         self._outcomes: dict[Takeover, bool | None] = {}
 
     def is_in_time(self, takeover: Takeover) -> bool | None:
@@ -130,8 +132,13 @@ class Reruns:
         again = self._run_seed(seed, _FROM_START)
         if again is None or failures(again):
             return False
+        self._called_by_bases |= methods_called(again.cluster)
         # A base that does nothing violates nothing, so it must at least have held in this seed.
         return seed != self._run.seed or self._was_checked_in(again)
+
+    def has_tested(self, base: type) -> bool:
+        """Return whether `base_passes` has called each method of a base that the failure did."""
+        return methods_called(self._run.cluster) & method_labels(base) <= self._called_by_bases
 
     def subclass_fails(self, seed: int) -> bool:
         """Return whether another seed with the same faults fails too."""
