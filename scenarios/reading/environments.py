@@ -101,8 +101,8 @@ class Environment:
             return True
         if sections.isdisjoint(_OPTION_SECTIONS):
             return False
-        # Options that are drawn together with the clients cannot cope with every load.
-        return self.has_default_options or "traffic" in sections
+        # Clients that are drawn together with options may abandon too many writes for a fast load.
+        return self.has_default_options or ("traffic" in sections and self.load == "fast")
 
 
 def fixed_paths(scenario: Scenario) -> tuple[str, ...] | None:

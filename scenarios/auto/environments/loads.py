@@ -167,6 +167,13 @@ class LoadPlanner:
             client = {"timeout": format_duration(max(least_us, self._scaled(0.15, 0.7)))}
             written = scenario.raw["traffic"].get("client") or {}
             load.traffic_changes["client"] = {**written, **client}
+        # Some searches draw clients that give up, and that believe a server's "no effect". A retry
+        # would correct a server that says so wrongly, and an early timeout would not hear it.
+        is_trusting = traffic.options.deadline_us and not traffic.options.network_duplicates
+        if can_retry and is_trusting and environment.may_change("traffic.client"):
+            patience = format_duration(traffic.options.deadline_us or 0)
+            load.traffic_changes["client"] |= {"attempts": 1, "timeout": patience}
+            self.names.append("clients that never retry")
 
     def _choose_commands(self) -> None:
         environment, traffic = self.environment, self.load.scenario.traffic

@@ -305,3 +305,11 @@ def test_default_transactions_fit_a_drawn_number_of_nodes():
     data = {"protocol": "2pc", "nemesis": "auto", "checks": "auto", "draw": {"nodes": [3, 5]}}
     scenario = sb.load(data)
     assert {len(scenario.for_seed(seed).nodes) for seed in range(1, 7)} == {3, 5}
+
+
+@pytest.mark.slow
+def test_clients_that_never_retry_expose_a_failure_that_took_effect():
+    correct = sb.run("fuzz-raft", 319, trace=False)
+    assert correct.passed and "clients that never retry" in correct.scenario.environment
+    broken = sb.run("fuzz-raft", 319, trace=False, mistake="step-down-says-failed")
+    assert broken.verdict.verdict == "violated"
