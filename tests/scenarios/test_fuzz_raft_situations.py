@@ -1,7 +1,8 @@
 """The first seeds of ``fuzz-raft`` reach the situations that its aimed cases are written for.
 
 A case can apply and still miss, because a trigger never fires or another fault gets in the way. So
-these tests look at what the servers experienced, and not at what the seeds drew.
+these tests look at what the servers experienced, and not at what the seeds drew. The
+environments are switched off, so that every seed may have a case.
 """
 
 from __future__ import annotations
@@ -121,7 +122,8 @@ def situations(run):
 @pytest.fixture(scope="module")
 def seeds_by_situation():
     with validating_values_late():
-        scenario = scenario_of("fuzz-raft", {"protocol": f"{__name__}:Witness"})
+        changes = {"protocol": f"{__name__}:Witness", "draw.bundled_environments": "off"}
+        scenario = scenario_of("fuzz-raft", changes)
     counts = Counter()
     for seed in SEEDS:
         run = run_scenario(scenario, seed, trace=False, probing="never")

@@ -12,6 +12,7 @@ from splitbrain.protocols.consensus.raft.entries import Entry
 from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.scenarios.checks.guarantees import check_so_far
 from splitbrain.scenarios.loader import from_value, groups, read_raw
+from splitbrain.scenarios.model import ENVIRONMENTS
 from splitbrain.scenarios.process.seeded_bugs import seeded_bugs_for
 from splitbrain.scenarios.reading.draw_syntax import Choices, parse_draw
 from splitbrain.scenarios.reading.drawn_configurations import validating_values_late
@@ -48,6 +49,8 @@ SEEDS = {
     "fuzz-two-phase-commit": (2, 3, 5, 10, 12, 23),
 }
 FILES = {name: read_raw(name) for name in groups()["hunts"] if name.startswith("fuzz-")}
+for raw in FILES.values():  # an environment would leave some entries at their defaults
+    raw["draw"].pop(ENVIRONMENTS, None)
 CASES = [(name, bug) for name, raw in FILES.items() for bug in seeded_bugs_for(raw["protocol"])]
 
 

@@ -57,7 +57,7 @@ def test_empty_subclass_holds_for_twenty_seeds(name, tmp_path):
     ("cls", "seed", "check"),
     [
         (own.PaxosCountsOldPromises, 15, "agreement"),
-        (own.MultiPaxosReadsLocally, 13, "linearizable"),
+        (own.MultiPaxosReadsLocally, 9, "linearizable"),
         (own.ThreePhaseWithoutReadLocks, 1, "atomic-transactions"),
         (own.PaxosCommitWithoutReadLocks, 1, "atomic-transactions"),
         (own.CounterIgnoresDecrements, 1, "converged"),

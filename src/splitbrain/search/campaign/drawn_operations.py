@@ -54,6 +54,10 @@ def drawn_operation_fields(run: RunResult) -> Row:
     # A draw may change an entry's arguments, but only the user changes what it invokes.
     pairs = zip(scenario.workload, original.workload, strict=False)
     our_entries = tuple(item for item, ours in pairs if item.invoke == ours.invoke)
+    if scenario.environment is not None and len(scenario.workload) < len(original.workload):
+        # A very small cluster has lost the entries that name its absent nodes.
+        our_invokes = {item.invoke for item in original.workload}
+        our_entries = tuple(item for item in scenario.workload if item.invoke in our_invokes)
     ours = optional_operations(replace(scenario, workload=our_entries))
     attempted = attempted_operations(run.history)
     return {

@@ -13,6 +13,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
+from splitbrain._runtime.introspection.none_analysis import is_bundled
 from splitbrain.report.explanation.departures.overrides import Subclass
 from splitbrain.report.explanation.departures.reruns import Reruns
 from splitbrain.scenarios.process.class_under_test import under_test
@@ -34,10 +35,9 @@ class Comparison(NamedTuple):
 
 def own_ancestors(cls: type) -> Iterator[type]:
     """Yield the user's process classes above ``cls``, for as long as each has a single base."""
-    own_classes = under_test(cls).own_classes
     while len(cls.__bases__) == 1:
         cls = cls.__bases__[0]
-        if cls not in own_classes or "__splitbrain__" not in vars(cls):
+        if is_bundled(cls) or "__splitbrain__" not in vars(cls):
             return
         yield cls
 
