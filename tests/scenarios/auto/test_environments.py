@@ -115,7 +115,8 @@ def test_service_is_demanded_only_after_the_faults_and_clients_then_ask_for_it()
     for one in raft_seeds():
         assert not any("from_us" in check.parameters for check in one.checks)
         assert one.traffic.until_us > one.last_planned_end_us + one.traffic.think.high_us
-        assert one.duration_us > one.traffic.until_us + 4_500_000  # the bound of `progress`
+        for progress in (check for check in one.checks if check.id == "progress"):
+            assert one.duration_us > one.traffic.until_us + progress.parameters["bound_us"]
 
 
 def test_environment_is_not_taken_for_an_override():

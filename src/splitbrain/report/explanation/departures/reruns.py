@@ -47,6 +47,7 @@ _GRACE = 20
 _FROM_START = Takeover(Position(-1, 0))
 _NEVER = Takeover(Position(sys.maxsize, 0))
 _MAX_STEPS_OF_OTHER_SEEDS = 150_000
+_MAX_COST_AFTER_ERROR = 100  # in multiples of the failed run
 
 
 @dataclass(kw_only=True)
@@ -103,6 +104,9 @@ class Reruns:
         self._examine_us = witness.time_us + run.scenario.duration_us // _GRACE
         self._steps_left = MAX_RERUN_STEPS
         self._steps_left_for_seeds = _MAX_STEPS_OF_OTHER_SEEDS
+        if run.error is not None:  # a base that does not raise may go on for far longer
+            affordable = _MAX_COST_AFTER_ERROR * run.cluster.engine.events_processed
+            self._steps_left_for_seeds = min(self._steps_left_for_seeds, affordable)
         self._called_by_bases: set[str] = set()
         self._outcomes: dict[Takeover, bool | None] = {}
 
