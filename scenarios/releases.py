@@ -366,6 +366,11 @@ class Release(NamedTuple):
         return self >= (1, 2)
 
     @property
+    def keeps_pinned_clients(self) -> bool:
+        """Whether ``nemesis: auto`` leaves the number of pinned clients as it is written."""
+        return self >= (1, 2)
+
+    @property
     def draws_environments(self) -> bool:
         """Whether some seeds of a search draw an environment instead of an aimed case."""
         return self >= (1, 2)

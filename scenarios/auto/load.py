@@ -227,7 +227,7 @@ class Load:
             is_named = bool(scenario.faults) or "topology" in scenario.raw
             # A node of the scenario may already have the name that a new client would get.
             is_taken = any(f"c{number + 1}" in scenario.nodes for number in range(_MAX_CLIENTS))
-            if clients > 1 and not is_named and not is_taken:
+            if clients > 1 and not (is_named or is_taken or self._has_pinned_clients(traffic)):
                 clients = draw.choice(range(2, max(_MAX_CLIENTS, clients) + 1))
                 varied["clients"] = clients
             think_us = draw.time(clients * pace_us * draw.log_uniform(0.05, 0.8))
@@ -246,6 +246,11 @@ class Load:
             if "mix" not in written and draw.chance(0.4):
                 varied["mix"] = {"get": "75%", "put": "25%"}
         return varied
+
+    def _has_pinned_clients(self, traffic: Traffic) -> bool:
+        """Return whether the written number of clients decides which servers are asked at all."""
+        is_written = not self._is_drawn("traffic.clients")  # `vary_clients` keeps a drawn number
+        return traffic.pinned and is_written and self.scenario.release.keeps_pinned_clients
 
     def _is_drawn(self, path: str) -> bool:
         """Return whether the scenario's ``draw`` section chose this setting or a part of it."""
