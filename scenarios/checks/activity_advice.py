@@ -8,12 +8,14 @@ from typing import TYPE_CHECKING
 from splitbrain._runtime.text import join_first, join_with_or
 from splitbrain.protocols.commit.transactions import Transact
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
-from splitbrain.scenarios.checks.service_limits import is_raft
-from splitbrain.scenarios.traffic.spec import Traffic
+from splitbrain.scenarios.checks.service_limits import (
+    describe_missed_leader,
+    pinned_servers,
+    unasked_leader,
+)
 from splitbrain.scenarios.traffic.workload import operations_of
 from splitbrain.sim.check.linearizable.activity import OBSERVED
 from splitbrain.sim.check.result import Result, Unknown
-from splitbrain.sim.node_lists import format_nodes
 from splitbrain.sim.validation import format_flow
 
 if TYPE_CHECKING:
@@ -43,30 +45,20 @@ def describe_missing_activity(run: RunResult) -> str:
 
 def _on_pinned_clients(run: RunResult) -> str:
     """Explain that nothing succeeded because Raft's leader is a server that no client asks."""
-    scenario = run.scenario
-    nodes = run.cluster.nodes
-    traffic = scenario.traffic
-    if not (isinstance(traffic, Traffic) and traffic.pinned and is_raft(scenario)):
-        return ""
     if not run.history or any(map(has_succeeded, run.history)):
         return ""
-    if any(client not in nodes for client in traffic.names):
-        return ""  # `serve --on grpc` observes only the servers, and its user picks one per call
-    running = {name: nodes[name].process for name in scenario.nodes if nodes[name].up}
-    leaders = [name for name, server in running.items() if server.leader == name]
-    asked = {nodes[client].process.servers[0] for client in traffic.names}
-    if not leaders or asked.intersection(leaders):
+    if (leader := unasked_leader(run)) is None:
         return ""
-    leader = max(leaders, key=lambda name: running[name].current_term)
+    asked = pinned_servers(run)
     # Only a server that is up and knows the leader could pass a request on.
-    followers = [one for name, one in running.items() if name in asked and one.leader == leader]
+    nodes = (run.cluster.nodes[name] for name in asked)
+    followers = [node.process for node in nodes if node.up and node.process.leader == leader]
     if any(server.options.forward for server in followers):
         return ""
-    remedy = f"`traffic.clients: {len(scenario.nodes)}` gives each server a client"
+    remedy = f"`traffic.clients: {len(run.scenario.nodes)}` gives each server a client"
     if followers:
         remedy = f"`parameters.forward: true` passes their requests on, and {remedy}"
-    cause = f"the pinned clients ask only {format_nodes(asked)}, and miss the leader {leader}"
-    return f"{cause}. {remedy}"
+    return f"{describe_missed_leader(asked, leader)}. {remedy}"
 
 
 def _on_unread_keys(run: RunResult) -> str:

@@ -17,6 +17,7 @@ from splitbrain.scenarios.checks.rerun_scope import scope_of
 from splitbrain.scenarios.checks.service_limits import (
     elects_only_by_luck,
     may_have_unreachable_leader,
+    why_leader_is_unreachable,
 )
 from splitbrain.scenarios.checks.tolerance import Core
 from splitbrain.scenarios.model import AUTO
@@ -34,6 +35,8 @@ def healing_time_us(run: RunResult, core: Core | None) -> int | None:
     # that fault does not bring it back.
     if tolerance.demands_majority_service(run.scenario) and may_have_unreachable_leader(run):
         return None
+    if why_no_client_is_owed_service(run):
+        return None
     # If the election timeout is below the round trip, Raft may stall without any fault. One run
     # that served without faults then proves nothing. A subclass still has a core, and so is
     # checked, if the bundled class serves reliably.
@@ -42,6 +45,17 @@ def healing_time_us(run: RunResult, core: Core | None) -> int | None:
         return None
     healed_us = _last_fault_over_us(run) if core is None else _last_change_us(run)
     return None if healed_us is None else max(healed_us, scope_of(run.cluster).stable_us)
+
+
+def why_no_client_is_owed_service(run: RunResult) -> str:
+    """Say why a correct Raft refuses all its pinned clients at the end of a run, or return "".
+
+    A cluster without a leader is not excused. Nor is one whose scenario lists ``recovers``, because
+    its author then demands service for these very clients.
+    """
+    if any(spec.id == tolerance.CHECK for spec in run.scenario.checks):
+        return ""
+    return why_leader_is_unreachable(run)
 
 
 def _last_change_us(run: RunResult) -> int | None:

@@ -18,7 +18,11 @@ from splitbrain.scenarios.checks import tolerance
 from splitbrain.scenarios.checks.connectivity import lasting_records
 from splitbrain.scenarios.checks.deadline_advice import describe_unending_faults
 from splitbrain.scenarios.checks.deadlines import awaited_faults
-from splitbrain.scenarios.checks.healing import healing_time_us, is_over
+from splitbrain.scenarios.checks.healing import (
+    healing_time_us,
+    is_over,
+    why_no_client_is_owed_service,
+)
 from splitbrain.scenarios.checks.recovery_period import ANY as ANY
 from splitbrain.scenarios.checks.recovery_period import MIN_FAILURES as MIN_FAILURES
 from splitbrain.scenarios.checks.recovery_period import RECOVERS as RECOVERS
@@ -163,6 +167,8 @@ def why_not_checked(run: RunResult) -> str:
         return "the scenario has `recovers: {bound: off}`"
     if not is_enabled(scenario):
         return "the nemesis has `mode: safety`" if scenario.checks else "the scenario has no checks"
+    if why := why_no_client_is_owed_service(run):
+        return why
     core = tolerance.final_core(run)
     is_demanded = tolerance.demands_majority_service(scenario)
     if is_demanded and isinstance(core, tolerance.Exemption):

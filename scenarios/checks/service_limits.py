@@ -22,7 +22,9 @@ from splitbrain.scenarios.checks.network_summary import (
 )
 from splitbrain.scenarios.process.profiles import profile_of_kinds
 from splitbrain.scenarios.traffic.schedule import ClientLoops
+from splitbrain.scenarios.traffic.spec import Traffic
 from splitbrain.sim.faults import faults as f
+from splitbrain.sim.node_lists import format_nodes
 
 if TYPE_CHECKING:
     from splitbrain.protocols.consensus.raft.options import RaftOptions
@@ -83,6 +85,43 @@ def may_have_unreachable_leader(run: RunResult) -> bool:
     if traffic is None or not traffic.pinned or traffic.clients >= len(run.scenario.nodes):
         return False
     return any(not options.forward for options in raft_options(run))
+
+
+def pinned_servers(run: RunResult) -> set[NodeId]:
+    """Return the servers that the pinned clients of a Raft ask, or none for any other run."""
+    traffic, nodes = run.scenario.traffic, run.cluster.nodes
+    if not (isinstance(traffic, Traffic) and traffic.pinned and is_raft(run.scenario)):
+        return set()
+    if any(client not in nodes for client in traffic.names):
+        return set()  # `serve --on grpc` observes only the servers, and its user picks one per call
+    return {nodes[client].process.servers[0] for client in traffic.names}
+
+
+def unasked_leader(run: RunResult) -> NodeId | None:
+    """Return Raft's leader at the end of a run, if no pinned client asks a server that leads."""
+    if not (asked := pinned_servers(run)):
+        return None
+    nodes = run.cluster.nodes
+    running = {name: nodes[name].process for name in run.scenario.nodes if nodes[name].up}
+    leaders = [name for name, server in running.items() if server.leader == name]
+    if not leaders or asked.intersection(leaders):
+        return None
+    return max(leaders, key=lambda name: running[name].current_term)
+
+
+def why_leader_is_unreachable(run: RunResult) -> str:
+    """Say that the run ends with a leader to which no request can get, or return ""."""
+    if (leader := unasked_leader(run)) is None:
+        return ""
+    asked = pinned_servers(run)
+    if any(run.cluster.nodes[name].process.options.forward for name in asked):
+        return ""
+    return describe_missed_leader(asked, leader)
+
+
+def describe_missed_leader(asked: Collection[NodeId], leader: NodeId) -> str:
+    """Name the servers that the pinned clients ask, and the leader that is not among them."""
+    return f"the pinned clients ask only {format_nodes(asked)}, and miss the leader {leader}"
 
 
 def _forwards_from_every_server(run: RunResult) -> bool:
