@@ -55,7 +55,7 @@ def timing_warnings(run: RunResult) -> list[str]:
     warnings += _missing_link_warnings(run)
     if not _is_productive_search(run):
         warnings += raft_timing.why_not_workable(_election_timers(processes), topology)
-        warnings += _vote_warnings(run, processes)
+        warnings += vote_warnings(run)
     if processes and run.history and not _has_success(run):
         warnings += _client_warnings(run.scenario, [*processes])
     return list(dict.fromkeys(warnings))
@@ -166,7 +166,9 @@ def _election_timers(processes: Mapping[NodeId, Any]) -> dict[NodeId, raft_timin
     return timers
 
 
-def _vote_warnings(run: RunResult, processes: Mapping[NodeId, Any]) -> Iterator[str]:
+def vote_warnings(run: RunResult) -> Iterator[str]:
+    """Yield a line, with a timeout that works, if a coordinator gives up before the votes come."""
+    processes = _processes(run)
     for node, process in processes.items():
         timeout_us = _parameter(process, "vote_timeout_us")
         if not isinstance(timeout_us, int):

@@ -81,10 +81,11 @@ def why_not_bounded(options: RaftOptions, network: Network, n_nodes: int) -> Mis
         circumstance = "if split votes are as likely as at this latency"
     else:
         return None
-    spread_us = max(shortest_us, ceil(_rivalry_us(network) / max_share))
+    spread_us = ceil(_rivalry_us(network) / max_share)
+    if spread_us <= shortest_us:  # the range that `why_not_workable` suggests is wide enough
+        return Misfit(circumstance, _usual_range(shortest_us))
     longest_us = round_up(shortest_us + spread_us, digits=2)
-    timeouts = f"[{format_duration(shortest_us)}, {format_duration(longest_us)}]"
-    return Misfit(circumstance, timeouts)
+    return Misfit(circumstance, _format_range(shortest_us, longest_us))
 
 
 # -- timely ---------------------------------------------------------------------------------------
@@ -124,26 +125,51 @@ class Timers(NamedTuple):
     heartbeat_us: int
 
 
+class _Flaw(NamedTuple):
+    """Why elections fail, and the shortest election timeout of a range with which they do not."""
+
+    why: str
+    cure_us: int
+
+    def __str__(self) -> str:
+        return f"{self.why}; {self.remedy}"
+
+    @property
+    def remedy(self) -> str:
+        return f"set election_timeout: {_usual_range(self.cure_us)}"
+
+
 def why_not_workable(timers: Mapping[NodeId, Timers], topology: Topology) -> Iterator[str]:
     """Yield a warning for each reason why elections fail without any fault."""
+    return map(str, _flaws(timers, topology))
+
+
+def remedy_if_not_workable(timers: Mapping[NodeId, Timers], topology: Topology) -> str:
+    """Return the remedy of `why_not_workable` that cures all it warns of, or ""."""
+    worst = max(_flaws(timers, topology), key=lambda flaw: flaw.cure_us, default=None)
+    return "" if worst is None else worst.remedy
+
+
+def _flaws(timers: Mapping[NodeId, Timers], topology: Topology) -> Iterator[_Flaw]:
     if len(timers) < 2:
         return
     shortest_us = min(one.shortest_us for one in timers.values())
     if all(one.shortest_us == one.longest_us == shortest_us for one in timers.values()):
-        yield (
+        why = (
             f"election_timeout ({format_duration(shortest_us)}) has no range, so nodes stand for "
-            f"election together and split the vote; set {_election_timeout(shortest_us)}"
+            "election together and split the vote"
         )
+        yield _Flaw(why, shortest_us)
     heartbeat_us = max(one.heartbeat_us for one in timers.values())
     if heartbeat_us > shortest_us:
-        yield (
+        why = (
             f"heartbeat ({format_duration(heartbeat_us)}) exceeds the shortest "
-            f"election_timeout ({format_duration(shortest_us)}), so followers give up a live "
-            f"leader; set {_election_timeout(5 * heartbeat_us)}"
+            f"election_timeout ({format_duration(shortest_us)}), so followers give up a live leader"
         )
+        yield _Flaw(why, 5 * heartbeat_us)
     trip_us = max(_times_to_majority_us([*timers], topology), default=0)
     if trip_us > shortest_us:
-        yield f"the round trip ({format_duration(trip_us)}) {_too_late(trip_us, shortest_us)}"
+        yield _late_votes("the round trip", trip_us, shortest_us)
 
 
 def why_not_workable_when_slowed(timers: Mapping[NodeId, Timers], run: RunResult) -> Iterator[str]:
@@ -172,10 +198,7 @@ def why_not_workable_when_slowed(timers: Mapping[NodeId, Timers], run: RunResult
     for position, record in enumerate(lasting):
         if two_digits(time_to_votes_us(lasting[:position])) <= shortest_us:
             cause = f"after {name_fault(record.fault)}, which never ends"
-    yield (
-        f"{cause}, the time to collect votes ({format_duration(votes_us)}) "
-        f"{_too_late(votes_us, shortest_us)}"
-    )
+    yield str(_late_votes(f"{cause}, the time to collect votes", votes_us, shortest_us))
 
 
 def _slows_for_good(record: FaultRecord) -> bool:
@@ -213,12 +236,17 @@ def _added_us(record: FaultRecord, candidate: NodeId, voter: NodeId) -> int:
     return n_delayed * (fault.delay_us + fault.jitter_us // 2)
 
 
-def _too_late(votes_us: int, shortest_us: int) -> str:
-    return (
-        f"exceeds the shortest election_timeout ({format_duration(shortest_us)}), so elections "
-        f"time out before the votes arrive; set {_election_timeout(5 * votes_us)}"
+def _late_votes(subject: str, votes_us: int, shortest_us: int) -> _Flaw:
+    why = (
+        f"{subject} ({format_duration(votes_us)}) exceeds the shortest election_timeout "
+        f"({format_duration(shortest_us)}), so elections time out before the votes arrive"
     )
+    return _Flaw(why, 5 * votes_us)
 
 
-def _election_timeout(shortest_us: int) -> str:
-    return f"election_timeout: {format_duration(shortest_us)}..{format_duration(2 * shortest_us)}"
+def _usual_range(shortest_us: int) -> str:
+    return _format_range(shortest_us, 2 * shortest_us)
+
+
+def _format_range(shortest_us: int, longest_us: int) -> str:
+    return f"{format_duration(shortest_us)}..{format_duration(longest_us)}"

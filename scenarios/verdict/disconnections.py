@@ -10,10 +10,14 @@ from collections.abc import Iterator
 
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.connectivity import RELAY, Damage, lasting_records
+from splitbrain.scenarios.checks.raft_timing import Timers, remedy_if_not_workable
 from splitbrain.scenarios.checks.service_limits import is_raft, why_voters_may_differ
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.node_lists import format_nodes
 from splitbrain.sim.topology.topology import GraphTopology
+
+# This does not say that there is no remedy, because another line of the report may give one.
+_UNKNOWN_CAUSE = "look for the cause in the scenario's settings and faults"
 
 
 class _LiveNodes:
@@ -58,24 +62,41 @@ def describe_disconnection(run: RunResult, check: str) -> str:
     if needs_majority:
         votes = (len(list(live.peers_of(node, live.nodes))) for node in live.nodes)
         if 2 * max(votes, default=0) <= len(run.scenario.nodes):
-            remedy = "add links to the `topology`" if apart else remedy_for_topology(run, check)
-            return f"no live node has links to a majority; {remedy}"
+            remedy = "add links to the `topology`" if apart else _remedy_for_links(run)
+            return f"no live node has links to a majority; {remedy or _UNKNOWN_CAUSE}"
     return ""
 
 
 def remedy_for_topology(run: RunResult, check: str) -> str:
-    """Suggest relays if Raft lacks links, or say that no remedy is known.
+    """Suggest relays or an election timeout if Raft lacks them, or else say where to look.
 
     A server that has links to a majority may still lose every election, because its log is behind.
     Gossip needs no relays, since each node passes a rumor on.
     """
+    if check != "eventual-leader":
+        return _UNKNOWN_CAUSE
+    return _remedy_for_links(run) or _remedy_for_timeouts(run) or _UNKNOWN_CAUSE
+
+
+def _remedy_for_links(run: RunResult) -> str:
     topology = run.scenario.topology
-    if check == "eventual-leader" and isinstance(topology, GraphTopology):
+    if isinstance(topology, GraphTopology):
         n_peers = len(topology.nodes) - 1
         is_sparse = any(len(topology.neighbours(node)) < n_peers for node in topology.nodes)
         if is_sparse and topology.mode == "links":
             return RELAY
-    return "no remedy is known"
+    return ""
+
+
+def _remedy_for_timeouts(run: RunResult) -> str:
+    if not is_raft(run.scenario):
+        return ""
+    timers = {}
+    for node in run.scenario.nodes:
+        options = run.cluster.nodes[node].process.options
+        shortest_us, longest_us = options.election_timeout_us
+        timers[node] = Timers(shortest_us, longest_us, options.heartbeat_us)
+    return remedy_if_not_workable(timers, run.scenario.topology)
 
 
 def _has_plain_majorities(run: RunResult) -> bool:

@@ -14,6 +14,7 @@ from splitbrain.scenarios.checks.resent_messages import Resend
 from splitbrain.scenarios.checks.transaction_names import name_transactions
 from splitbrain.scenarios.runs.fault_entries import name_fault
 from splitbrain.scenarios.runs.result import SERVICE_RESUMES, RunResult
+from splitbrain.scenarios.timing_warnings import vote_warnings
 from splitbrain.sim.check.commit import format_tx_id
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.cluster import OperationRecord
@@ -83,6 +84,9 @@ def report_no_commit(
     else:
         calls = recovers.describe_calls(run, owed.similar_calls(failed))
         absence = f"no transaction that needs {nodes} has committed: {calls}"
+        # Switching the check off is no remedy for this, since still nothing would commit.
+        if not departure and (late_votes := next(vote_warnings(run), "")):
+            return Evidence().lacks(SERVICE_RESUMES, f"{absence}; {late_votes}")
         cause = (
             "one fails even in a new cluster without faults, so look for a bug in the voting, or "
             "a `vote_timeout` below the round trip"

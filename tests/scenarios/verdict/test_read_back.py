@@ -280,3 +280,12 @@ def test_wrong_late_read_survives_shrinking():
     assert len(shrunk.raw["workload"]) == 1
     assert list(violations(shrunk.run())) == ["atomic-transactions"]
     assert shrunk.run(protocol="2pc").passed
+
+
+@pytest.mark.moderate
+@pytest.mark.filterwarnings("ignore::UserWarning")
+def test_verdict_on_late_votes_gives_the_timeout_that_works():
+    scenario = {"protocol": "two-phase-commit", "nodes": 3, "link": "500ms", "checks": "auto"}
+    why = sb.run(scenario, trace=False).verdict.why
+    assert why.endswith("set vote_timeout: 3s") and "tolerates" not in why
+    assert sb.run({**scenario, "parameters": {"vote_timeout": "3s"}}, trace=False).passed
