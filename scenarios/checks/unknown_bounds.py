@@ -7,6 +7,7 @@ violation: the guarantee is *unmet*, and `splitbrain.scenarios.verdict.unmet_gua
 
 No deadline separates a protocol that works from one that does nothing, so a pass needs something
 to have happened: a node has learned the rumor from another, or a detector has suspected someone.
+Only if no node crashed is a detector right to suspect nobody. Its completeness is then not tested.
 """
 
 from __future__ import annotations
@@ -181,12 +182,19 @@ def _unless_outage_is_missed(result: Result, records: Sequence[PairRecord]) -> R
     return result
 
 
+def _has_crash(records: Sequence[PairRecord]) -> bool:
+    return any(record.target_downtimes() for record in records)
+
+
 def _see_accuracy(records: Sequence[PairRecord], run: RunResult, p: Parameters) -> Result:
     from_us = _final_period_start_us(run, "eventual-strong-accuracy")
+    if not _has_crash(records):
+        # Accuracy alone decides this check here, and the result lists completeness as not tested.
+        return detectors.check_eventually_perfect(records, from_us, 0)
     result = detectors.check_eventual_strong_accuracy(records, from_us, 0)
     changes = (change for record in records for change in record.suspicion_changes())
     if isinstance(result, Ok) and not any(change.suspected for change in changes):
-        why = "no node was ever suspected; let a node crash for good"
+        why = "no node was ever suspected, not even one that crashed; let it stay down"
         return Evidence().lacks(EVENTUAL_STRONG_ACCURACY, why)
     return result
 
@@ -194,6 +202,8 @@ def _see_accuracy(records: Sequence[PairRecord], run: RunResult, p: Parameters) 
 def _see_both(records: Sequence[PairRecord], run: RunResult, p: Parameters) -> Result:
     from_us = _final_period_start_us(run, "eventually-perfect")
     result = detectors.check_eventually_perfect(records, from_us, 0)
+    if not _has_crash(records):
+        return result
     if _has_permanent_crash(records) or not isinstance(result, Ok):
         return _unless_outage_is_missed(result, records)
     outages = _see_outages(records)

@@ -7,6 +7,7 @@ from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.protocols.detectors.heartbeat import Expire, PushHeartbeat
 from splitbrain.protocols.detectors.observations import Trust
 from splitbrain.protocols.dissemination.rumor import RumorMongering
+from splitbrain.scenarios.timing_warnings import timing_warnings
 from splitbrain.testing import check as check_example
 from tests.verdicts.experiment_cases import SelfishRumor
 
@@ -147,10 +148,26 @@ def test_broken_subclass_is_violated_in_a_longer_run_that_replays(protocol, sect
     assert sb.run(dict(result.scenario.raw), 1, trace=False).verdict.why == result.verdict.why
 
 
-@pytest.mark.parametrize("faults", [[], [OUTAGE], [PARTITION]])
+@pytest.mark.parametrize("faults", [[CRASH], [OUTAGE], [{**CRASH, "for": "1s"}]])
 @pytest.mark.parametrize("loss", ["0%", "5%"])
-def test_detector_that_suspects_nobody_never_passes(faults, loss):
+def test_detector_that_suspects_nobody_never_passes_if_a_node_has_crashed(faults, loss):
     assert not run(TrustsEveryone, faults=faults, link={"loss": loss}, **SERVICE).passed
+
+
+@pytest.mark.parametrize("checks", ["auto", [{"eventually-perfect": {"bound": "unknown"}}]])
+def test_detector_that_makes_no_mistake_holds_if_no_node_has_crashed(checks):
+    result = run("heartbeat", checks=checks, duration="20s", **SERVICE)
+    assert result.passed and "not tested: strong completeness" in str(result)
+
+
+def test_election_timeout_without_a_range_gets_the_same_remedy_everywhere():
+    sections = {"duration": "6s", "traffic": {"clients": 1, "think": "1s"}}
+    result = run("raft", parameters={"election_timeout": "1s"}, **sections)
+    (warning,) = timing_warnings(result)
+    (unseen,) = [caveat for caveat in result.caveats if caveat.kind == "guarantee-not-seen"]
+    omitted = dict(result.scenario.completion.omitted)["the time bound of eventual-leader"]
+    for text in (warning, unseen.text, omitted):
+        assert "election_timeout: 1s..2s" in text
 
 
 @pytest.mark.parametrize("first", [CRASH, OUTAGE])
