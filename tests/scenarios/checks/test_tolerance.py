@@ -6,6 +6,7 @@ import splitbrain as sb
 from splitbrain.report.run_timeline import has_final_outage
 from splitbrain.scenarios.advice import advice_for
 from splitbrain.scenarios.checks import recovers
+from tests.laws.convictions import conviction
 from tests.scenarios.checks.lasting_scenarios import (
     lasting_scenario,
     owed_service,
@@ -342,7 +343,7 @@ def test_no_correct_raft_is_violated_under_generated_faults_that_last(numbers):
     owed = 0
     for number in numbers:
         result = sb.run(lasting_scenario(number), seed=number, trace=False)
-        assert result.verdict.verdict != "violated", (number, result.verdict.why)
+        assert not conviction(result), number
         assert result.notes or not (result.passed and has_final_outage(result)), number
         owed += owed_service(result)
     assert owed >= len(numbers) // 4
@@ -360,7 +361,7 @@ def test_no_correct_subclass_is_blamed_under_generated_unusual_settings(numbers)
     owed = 0
     for number in numbers:
         result = sb.run(unusual_scenario(number), seed=number, trace=False)
-        assert result.verdict.verdict != "violated", (number, result.verdict.why)
+        assert not conviction(result), number
         assert verdict_of_recovers(result) != "unknown", (number, result.verdict.why)
         owed += owed_service(result)
     assert owed >= len(numbers) // 4

@@ -17,6 +17,7 @@ from random import Random
 
 import splitbrain as sb
 from splitbrain.scenarios.loader import ScenarioError
+from tests.laws.convictions import conviction
 
 PROTOCOLS = ("raft", "2pc", "gossip", "heartbeat", "phi-accrual")
 WITHOUT_BOUND = {
@@ -291,7 +292,7 @@ def main(first, last):
     n_unchecked = Counter()
     for number in range(first, last + 1):
         for scenario, run in runs_of(number, deployed_scenario):
-            verdict = run.verdict.verdict
+            verdict = "violated" if conviction(run) else run.verdict.verdict
             style = "auto" if scenario["checks"] == "auto" else "listed"
             counts[style, scenario["protocol"], verdict] += 1
             if style == "auto":

@@ -10,6 +10,7 @@ from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.protocols.detectors.timeouts import FixedTimeout
 from splitbrain.protocols.dissemination.rumor import RumorMongering
 from splitbrain.scenarios.loader import ScenarioError
+from tests.laws.convictions import conviction
 from tests.scenarios.completion.generated import PROTOCOLS, runs_of
 
 
@@ -25,7 +26,7 @@ def test_generated_scenarios_never_convict_a_correct_protocol(first, last):
     held = dict.fromkeys(PROTOCOLS, 0)
     for number in range(first, last + 1):
         for scenario, run in runs_of(number):
-            assert run.verdict.verdict != "violated", (number, scenario, run.verdict.why)
+            assert not conviction(run), (number, scenario)
             has_bound = any("bound_us" in spec.parameters for spec in run.scenario.checks)
             held[scenario["protocol"]] += run.passed and has_bound
     # Leaving every bound out would pass too, so demand one in a quarter of each protocol's runs.
@@ -261,7 +262,7 @@ BROKEN_ASSUMPTIONS = {
 def test_auto_does_not_convict_a_protocol_whose_assumption_is_broken(case):
     protocol, sections, reason = BROKEN_ASSUMPTIONS[case]
     run = sb.run({"protocol": protocol, **sections, "checks": "auto"}, trace=False)
-    assert run.verdict.verdict != "violated"
+    assert not conviction(run)
     assert any(reason in omission.why for omission in run.scenario.completion.omitted)
 
 

@@ -1,0 +1,85 @@
+"""The law that no fault makes ``checks: auto`` convict a bundled protocol.
+
+It holds for a fault beyond a protocol's assumptions too, because ``auto`` must then leave out the
+guarantees that the fault breaks.
+"""
+
+from dataclasses import replace
+from types import SimpleNamespace
+
+import pytest
+
+import splitbrain as sb
+from splitbrain.scenarios.runs.fitting_record import FAIR_BOUND
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.faults.syntax import FAULT_SYNTAX
+from tests.laws.convictions import conviction
+from tests.laws.entries import Breaches, entries, for_each_fault, variant, without
+from tests.laws.runs import BUSY_NODE, COMMIT, HEARTBEAT, RAFT, load
+
+_DURATIONS = ("duration", "positive_duration", "signed_duration")
+_BEYOND_BOUNDS = "60s"  # longer than the bounds that `auto` derives for these scenarios
+
+
+def with_auto_checks(base):
+    """Return a base whose checks and duration ``auto`` chooses."""
+    return replace(base, data={**without(base.data, "duration"), "checks": "auto"})
+
+
+GOSSIP = replace(
+    HEARTBEAT,
+    data={"protocol": "gossip", "nodes": 4, "faults": []},
+    busy_ms=1000,
+    length_ms=2000,
+    class_names=("Push", "CycleDue"),
+    other_parameters={"period": "600ms"},
+)
+AUTO_BASES = [with_auto_checks(base) for base in (COMMIT, GOSSIP, HEARTBEAT, RAFT)]
+
+
+def severe_forms(keyword, entry):
+    """Yield an entry as it is and without its end, and then with durations that exceed a bound."""
+    yield entry
+    if "for" in entry:
+        yield without(entry, "for")
+    longer = {
+        option.key: _BEYOND_BOUNDS
+        for option in FAULT_SYNTAX[keyword].options
+        if option.key in entry and option.schema.get("$ref", "").rpartition("/")[2] in _DURATIONS
+    }
+    if longer:
+        yield {**entry, **longer}
+    if entry[keyword] == BUSY_NODE:
+        yield {**entry, **longer, keyword: "all"}
+
+
+@pytest.mark.moderate
+@pytest.mark.filterwarnings("ignore::UserWarning")  # extreme settings get warnings about timing
+@for_each_fault
+def test_no_fault_makes_auto_convict_a_bundled_protocol(keyword):
+    breaches = Breaches()
+    for base in AUTO_BASES:
+        # A run of Raft costs as much as many of the others.
+        has_options = base.data["protocol"] != "raft"
+        for entry in entries(base, keyword, with_options=has_options):
+            for fault in severe_forms(keyword, entry):
+                if (scenario := load(base.with_faults({**fault, "optional": True}))) is None:
+                    continue
+                run = sb.run(scenario, trace=False, raises=False)
+                if why := conviction(run):
+                    name = f"{variant(keyword, entry)} convicts {base.data['protocol']}"
+                    breaches.add(name, f"see `Affected`; {base.show(fault)}; {why}")
+    breaches.assert_only(())
+
+
+@pytest.mark.moderate
+@pytest.mark.parametrize("base", AUTO_BASES, ids=lambda base: base.data["protocol"])
+def test_the_scenarios_of_the_law_hold_and_have_a_bound_to_miss(base):
+    run = sb.run(load(base.data), trace=False)
+    assert run.passed and any(spec.parameters.get("bound_us") for spec in run.scenario.checks)
+
+
+def test_a_violation_that_a_control_has_withdrawn_is_a_conviction():
+    withdrawn = Evidence().lacks(FAIR_BOUND, "the bundled class too misses the bound")
+    run = SimpleNamespace(verdict=withdrawn, checks=[("delivered-to-all", withdrawn)])
+    assert "withdrew the violation of delivered-to-all" in conviction(run)
