@@ -157,7 +157,7 @@ def test_detector_that_suspects_nobody_never_passes_if_a_node_has_crashed(faults
 @pytest.mark.parametrize("checks", ["auto", [{"eventually-perfect": {"bound": "unknown"}}]])
 def test_detector_that_makes_no_mistake_holds_if_no_node_has_crashed(checks):
     result = run("heartbeat", checks=checks, duration="20s", **SERVICE)
-    assert result.passed and "not tested: strong completeness" in str(result)
+    assert result.passed and "not tested: strong completeness" in " ".join(str(result).split())
 
 
 def test_election_timeout_without_a_range_gets_the_same_remedy_everywhere():
