@@ -16,6 +16,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from copy import deepcopy
 from dataclasses import replace
+from functools import cache
 from math import isfinite
 from os.path import isdir
 from pathlib import Path
@@ -25,7 +26,7 @@ from splitbrain._runtime.hash_seed import pin_hash_seed
 from splitbrain._user_warnings import warn_user
 from splitbrain.scenarios.class_scenarios import names_class, scenario_of_class
 from splitbrain.scenarios.completion.unbounded_checks import is_short
-from splitbrain.scenarios.model import AUTO, Scenario, SearchOrigin
+from splitbrain.scenarios.model import AUTO, Original, Scenario, SearchOrigin
 from splitbrain.scenarios.process.core_protocols import (
     CORE_PROTOCOLS,
     core_protocol,
@@ -33,8 +34,12 @@ from splitbrain.scenarios.process.core_protocols import (
 )
 from splitbrain.scenarios.process.registry import PROTOCOLS
 from splitbrain.scenarios.reading.data_files import inline_data_files
+from splitbrain.scenarios.reading.differences import differences_from
 from splitbrain.scenarios.reading.draw_syntax import parse_draw
-from splitbrain.scenarios.reading.drawn_configurations import read_with_draw
+from splitbrain.scenarios.reading.drawn_configurations import (
+    read_with_draw,
+    validating_values_late,
+)
 from splitbrain.scenarios.reading.errors import Problem, ScenarioError
 from splitbrain.scenarios.reading.faults import FaultContext
 from splitbrain.scenarios.reading.graphs import GRAPH_OPTIONS, names_graph, warn_if_disconnected
@@ -58,6 +63,7 @@ from splitbrain.scenarios.searches.class_fitting import (
     fitted_data,
     is_auto_from_scratch,
     portable_file_for,
+    with_overrides_recorded,
 )
 from splitbrain.scenarios.searches.files import PORTABLE, file_in_release
 from splitbrain.scenarios.searches.table import CORE_PORTABLE_FILES, SEARCHES, STORE_SEARCH
@@ -132,6 +138,34 @@ def find(name_or_path: str | Path) -> Path:
     if text == STORE_SEARCH:
         return PORTABLE / "store.yaml"
     raise _not_found_error(text, bundled=known)
+
+
+def bundled_original(raw: Mapping[str, Any]) -> Scenario | None:
+    """Return the bundled scenario that has the same name and title as a scenario's data."""
+    original = _load_bundled(str(raw.get("name")))
+    return original if original is not None and original.title == raw.get("title") else None
+
+
+@cache
+def _load_bundled(name: str) -> Scenario | None:
+    if not any(name in names for names in groups().values()):
+        return None
+    path = find(name)
+    with validating_values_late():
+        return from_bytes(path.read_bytes(), path)
+
+
+def _original_of(raw: Mapping[str, Any]) -> Original | None:
+    """Compute `Scenario.original`.
+
+    A search records its overrides in ``fitted``, and the bounds of a lesson are part of its task.
+    """
+    original = bundled_original(raw)
+    if original is None or original.name in groups()["lessons"] or is_search(original.name):
+        return None
+    # Another class is what is tested, and no setting that our file could be unfair to.
+    paths = (path.partition(".")[0] for path in differences_from(original, raw))
+    return Original(original, has_other_settings=any(path != "protocol" for path in paths))
 
 
 def expand_class(name: str, changes: Sequence[str] = ()) -> tuple[str, tuple[str, ...]]:
@@ -281,8 +315,8 @@ def _with_more_changes(scenario: Scenario, changes: Mapping[str, Any]) -> Scenar
     is_portable = follows_pilot(scenario.raw)
     if KEY in changes or is_portable or not origin.changes:
         return _load_search(origin.name, {**earlier, **changes}, is_portable)
-    changed = from_value(with_overrides(scenario.written, changes), scenario.source)
-    return _with_origin(changed, origin.name, {**earlier, **changes})
+    data = with_overrides_recorded(with_overrides(scenario.written, changes), changes)
+    return _with_origin(from_value(data, scenario.source), origin.name, {**earlier, **changes})
 
 
 def _load_search(name: str | Path, changes: Mapping[str, Any], prefers_portable: bool) -> Scenario:
@@ -297,7 +331,7 @@ def _load_search(name: str | Path, changes: Mapping[str, Any], prefers_portable:
     if portable_file and (is_preferred or not _accepts(raw, path, changes)):
         scenario = _load_portable(name, portable_file, changes)
     else:
-        scenario = from_value(fitted_data(raw, changes), path)
+        scenario = from_value(with_overrides_recorded(fitted_data(raw, changes), changes), path)
     return _with_origin(scenario, name, changes)
 
 
@@ -317,7 +351,7 @@ def _load_portable(name: str | Path, file: str, changes: Mapping[str, Any]) -> S
         if "protocol" not in changes:
             hint = "add --set protocol=MODULE:CLASS, or give the class in place of this name"
             raise FieldError(None, "a class of your own", path=("protocol",), hint=hint)
-        return from_value(portable_data(file, changes))
+        return from_value(with_overrides_recorded(portable_data(file, changes), changes))
     except FieldError as error:
         raise ScenarioError(_problems(error.errors, str(name), None)) from None
 
@@ -385,6 +419,7 @@ def from_value(raw: object, source: Path | None = None, lines: Positions | None 
         scenario = _read_or_correct(data, source)
     except FieldError as error:
         raise ScenarioError(_problems(error.errors, file, lines)) from None
+    scenario = replace(scenario, find_original=_original_of)
     if scenario.kinds.has_asyncio:
         pin_hash_seed()
     if scenario.nemesis == AUTO or _may_draw_nemesis(scenario):

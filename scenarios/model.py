@@ -146,6 +146,13 @@ class SearchOrigin(NamedTuple):
     raw: Mapping[str, Any]
 
 
+class Original(NamedTuple):
+    """The bundled scenario that another one came from, and whether a setting was changed since."""
+
+    scenario: Scenario
+    has_other_settings: bool
+
+
 @dataclass(frozen=True, slots=True)
 class Scenario:
     """A validated experiment: protocol, cluster, network, workload, faults and checks.
@@ -202,6 +209,7 @@ class Scenario:
         control: Internal. What the bundled Raft has shown about this scenario.
         ends_early: Whether a run that holds may end before ``duration_us``.
         origin: Internal. How a search was loaded, so that another ``release`` can load its own.
+        find_original: Internal. Computes `original`, which needs the loader and is seldom wanted.
     """
 
     name: str
@@ -244,6 +252,14 @@ class Scenario:
     control: ControlFinding = field(default=ControlFinding(), kw_only=True, repr=False)
     ends_early: bool = field(default=False, kw_only=True, repr=False)
     origin: SearchOrigin | None = field(default=None, kw_only=True, repr=False, compare=False)
+    find_original: Callable[[Mapping[str, Any]], Original | None] | None = field(
+        default=None, kw_only=True, repr=False, compare=False
+    )
+
+    @property
+    def original(self) -> Original | None:
+        """Internal. The bundled example that wrote this scenario's faults and bounds, if any."""
+        return None if self.find_original is None else self.find_original(self.raw)
 
     @property
     def written(self) -> Mapping[str, Any]:
@@ -265,8 +281,10 @@ class Scenario:
         concrete = self if self.draw is None else self.draw(self, seed)
         if concrete.nemesis == AUTO:
             raise ValueError(AUTO_NOT_LOADED)
-        if concrete.completion is not self.completion:
-            concrete = replace(concrete, completion=self.completion)
+        if concrete is not self:
+            concrete = replace(
+                concrete, completion=self.completion, find_original=self.find_original
+            )
         return concrete._with_loss_listed()
 
     def _with_loss_listed(self) -> Scenario:

@@ -20,7 +20,7 @@ stay. ``docs/compatibility.md`` describes each case:
 * ``raft-logs``: `Release.places_restarted_lists`
 * the checks that ``auto`` chooses: `Release.demands_service`, `Release.fits_activity_to_faults`,
   `Release.allows_for_clocks`, `Release.checks_unknown_bounds`,
-  `Release.checks_leases_under_drift`
+  `Release.checks_leases_under_drift`, `Release.checks_all_unknown_bounds`
 * every check with a deadline: `Release.ends_all_losses`
 * the rule that a listed fault must have an effect: `Release.keeps_repeating_entries`
 
@@ -333,6 +333,16 @@ class Release(NamedTuple):
         return self >= (1, 1)
 
     @property
+    def controls_own_deadlines(self) -> bool:
+        """Whether a search records any override, so that its deadlines then get a control."""
+        return self >= (1, 2)
+
+    @property
+    def checks_all_unknown_bounds(self) -> bool:
+        """Whether ``bound: unknown`` also serves catch-up, timely detection and termination."""
+        return self >= (1, 2)
+
+    @property
     def checks_unknown_bounds(self) -> bool:
         """Whether ``checks: auto`` uses ``bound: unknown`` where it can derive no bound."""
         return self >= (1, 1)
@@ -368,6 +378,15 @@ class Release(NamedTuple):
     @property
     def keeps_pinned_clients(self) -> bool:
         """Whether ``nemesis: auto`` leaves the number of pinned clients as it is written."""
+        return self >= (1, 2)
+
+    @property
+    def fits_defaults_together(self) -> bool:
+        """Whether a search is fitted to all of a subclass's timers at once.
+
+        Otherwise ``initial_grace`` sets the pace, a detector's bound may ignore it, the longest
+        timer stretches a long outage, and the clients' first backoff is not scaled.
+        """
         return self >= (1, 2)
 
     @property

@@ -1,7 +1,7 @@
 """Warns of a scenario that did not run as its author probably meant it to.
 
-These warnings are lines of a single run's report and JSON. They are not Python warnings, which
-would fail the tests of those who treat warnings as errors.
+These warnings are lines of a run's or a campaign's report and JSON. They are not Python warnings,
+which would fail the tests of those who treat warnings as errors.
 """
 
 from __future__ import annotations

@@ -20,11 +20,12 @@ from splitbrain.scenarios.checks.deadline_advice import (
     with_deadline_advice,
     withdraw_if_bound_is_untested,
 )
-from splitbrain.scenarios.checks.deadlines import evaluate_by_either_deadline
-from splitbrain.scenarios.checks.definition import Check, display_name
+from splitbrain.scenarios.checks.deadlines import NamedResults, evaluate_by_either_deadline
+from splitbrain.scenarios.checks.definition import Check, display_name, requires_bound
 from splitbrain.scenarios.checks.failed_operations import with_failures
 from splitbrain.scenarios.checks.registry import CHECKS, parameters_with_defaults, watch_keys_of
 from splitbrain.scenarios.checks.search_budget import DEFERRAL, announcing
+from splitbrain.scenarios.model import UNKNOWN_BOUND
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.linearizable import SearchDeferred
 from splitbrain.sim.check.result import Obligation, Result, Violated
@@ -133,11 +134,7 @@ def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
             continue
         named = evaluate_by_either_deadline(run, partial(evaluate_check, spec))
         if spec.has_unknown_bound:
-            seen = unknown_bounds.as_seen(spec, named)
-            if isinstance(seen, unknown_bounds.Unmet):
-                run.unmet.append(seen)
-                continue
-            named = seen
+            named = _as_seen(run, spec, named)
         named = [(name, withdraw_if_bound_is_untested(run, spec, result)) for name, result in named]
         named = [(name, _withdraw_if_ambiguous(run, check, result)) for name, result in named]
         results += [(name, _withdraw_if_unread(check, result, unread)) for name, result in named]
@@ -154,6 +151,20 @@ def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
     if implicit is None or any(result.verdict == "violated" for _, result in results):
         return results
     return [*results, (recovers.NAME, implicit)]
+
+
+def _as_seen(run: RunResult, spec: CheckSpec, named: NamedResults) -> NamedResults:
+    """Return the results of a check with an unknown bound, and record it if it is unmet."""
+    seen = unknown_bounds.as_seen(spec, named)
+    if not isinstance(seen, unknown_bounds.Unmet):
+        return seen
+    safety: NamedResults = []
+    if not requires_bound(CHECKS[spec.id]):  # its other rules need no bound
+        parameters = {key: one for key, one in spec.parameters.items() if key != UNKNOWN_BOUND}
+        safety = evaluate_check(replace(spec, parameters=parameters), run)
+    if all(result.verdict == "ok" for _, result in safety):
+        run.unmet.append(seen)
+    return safety
 
 
 def with_checks(run: RunResult, ids: Container[str]) -> RunResult:

@@ -3,7 +3,7 @@
 Suppose that a rumor spreads on a ring, for which no time bound is derived. If it has reached every
 live node, any bound would have been met or missed only by its timing, so the check passes and says
 that its time was not judged. If it has not, the protocol may be broken or merely slow. That is no
-violation: the guarantee is *unmet*, and `splitbrain.scenarios.verdict.unmet_guarantees` goes on.
+violation: the guarantee is *unmet*, and `splitbrain.scenarios.verdict.bound_control` goes on.
 
 No deadline separates a protocol that works from one that does nothing, so a pass needs something
 to have happened: a node has learned the rumor from another, or a detector has suspected someone.
@@ -14,14 +14,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
 from splitbrain.protocols.contract import field_of, kind_of
+from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.checker_inputs import down_times, rumor_arrivals
 from splitbrain.scenarios.checks.deadlines import NamedResults, stable_from
 from splitbrain.scenarios.checks.definition import Checker, Parameters
 from splitbrain.scenarios.checks.failure_detectors import per_detector
-from splitbrain.scenarios.checks.leadership import check_eventual_leader
 from splitbrain.scenarios.checks.rumors import check_delivery, unlearned_publications
 from splitbrain.sim.check import detectors, gossip
 from splitbrain.sim.check.detectors import EVENTUAL_STRONG_ACCURACY, STRONG_COMPLETENESS
@@ -58,13 +59,6 @@ def calm_from_us(run: RunResult, check: str) -> int:
 def _final_period_start_us(run: RunResult, check: str) -> int:
     """Return from when a state must last, because one that flaps may be right at any instant."""
     return run.end_us - max(0, run.end_us - calm_from_us(run, check)) // _FINAL_SHARE
-
-
-def _see_leader(run: RunResult, parameters: Parameters) -> Result:
-    bound_us = _final_period_start_us(run, "eventual-leader") - stable_from(run)
-    if bound_us <= 0:
-        return Evidence().undecided(SEEN, "the faults are not over when the run ends")
-    return check_eventual_leader(run, {"bound_us": bound_us})
 
 
 def _see_delivery(run: RunResult, parameters: Parameters) -> Result | dict[str, Result]:
@@ -211,9 +205,29 @@ def _see_both(records: Sequence[PairRecord], run: RunResult, p: Parameters) -> R
     return result if isinstance(outages, Ok) else outages
 
 
+def bounds_of(check: str, parameters: Parameters, bound_us: int) -> dict[str, int]:
+    """Return the time limits that a check with an unknown bound gets, if it is given this one."""
+    if "max_mistake_us" not in BUNDLED_CHECKS[check].parameters:
+        return {"bound_us": bound_us}
+    # A false suspicion is timed from the end of the bound, and both must fit into the run.
+    mistake_us = max(parameters.get("max_mistake_us", 0), bound_us // _FINAL_SHARE)
+    return {"bound_us": bound_us, "max_mistake_us": mistake_us}
+
+
+def _see_in_time_left(check: str, run: RunResult, p: Parameters) -> Result | dict[str, Result]:
+    """Evaluate a check with the longest bound that ends before the run's final period."""
+    bound_us = _final_period_start_us(run, check) - calm_from_us(run, check)
+    if bound_us <= 0:
+        return Evidence().undecided(SEEN, "the faults are not over when the run ends")
+    return BUNDLED_CHECKS[check].evaluate(run, {**p, **bounds_of(check, {}, bound_us)})
+
+
 CHECKERS: dict[str, Checker] = {
+    **{
+        check: partial(_see_in_time_left, check)
+        for check in ("atomic-commit", "eventual-leader", "replicated-log", "timely-detection")
+    },
     "delivered-to-all": _see_delivery,
-    "eventual-leader": _see_leader,
     "eventual-strong-accuracy": per_detector(EVENTUAL_STRONG_ACCURACY, _see_accuracy),
     "eventually-perfect": per_detector(STRONG_COMPLETENESS, _see_both),
     "strong-completeness": per_detector(STRONG_COMPLETENESS, _see_completeness),

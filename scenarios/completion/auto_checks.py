@@ -105,7 +105,8 @@ def _choose(
             bound = format_duration(guarantee.bound_us)
             why = Reason.SHORT_RUN(bound=bound, duration=needed)
         if why:
-            left_out.append(replace(guarantee, unless=why))
+            lacks_only_bound = guarantee.lacks_only_bound and bool(guarantee.unless)
+            left_out.append(replace(guarantee, unless=why, lacks_only_bound=lacks_only_bound))
         if not why or (guarantee.unless and guarantee.lacks_only_bound):
             chosen[guarantee.check, guarantee.detector] = guarantee
     return list(chosen.values()), left_out
@@ -125,6 +126,8 @@ def _has_bound(guarantee: Guarantee) -> bool:
 
 
 def _omission(guarantee: Guarantee, checked: Iterable[Guarantee]) -> Omission:
+    if guarantee.subject and guarantee.lacks_only_bound:
+        return Omission(f"the time bound of {guarantee.subject}", guarantee.unless)
     if guarantee.subject:
         return Omission(guarantee.subject, guarantee.unless)
     name = f"{guarantee.check} of {guarantee.detector}" if guarantee.detector else guarantee.check

@@ -19,7 +19,9 @@ def commit_guarantees(scenario: Scenario, node: Any, conditions: Conditions) -> 
     yield Guarantee("atomic-commit", unless=conditions.byzantine)
     bound_us = decision_timeouts_us(node) + 8 * conditions.network.slowest_us
     unless = all_reasons(conditions.unmodelled, conditions.endless, conditions.lossy)
-    yield Guarantee("atomic-commit", bound_us, unless)
+    ruled_out = conditions.byzantine or conditions.endless or conditions.lossy
+    lacks_only_bound = not ruled_out and scenario.release.checks_all_unknown_bounds
+    yield Guarantee("atomic-commit", bound_us, unless, lacks_only_bound=lacks_only_bound)
     # Only what a transaction reads can show that another one was not atomic.
     has_reads = any(item.arguments.get("read") for item in scenario.workload)
     no_reads = "" if has_reads or _will_be_read_back(scenario) else Reason.NO_READS()

@@ -106,11 +106,19 @@ def detector_guarantees(
         )
         # The checks above look only at the nodes that stay down.
         is_outage_hidden = bound_us < longest_outage_us and not (is_outage_long or unknown)
+        has_untimed_outage = (
+            bool(unknown)
+            and longest_outage_us > interval_us
+            and scenario.release.checks_all_unknown_bounds
+        )
+        is_hasty = bool(too_short) and not unbounded
+        is_ruled_out = bool(conditions.byzantine or conditions.endless or is_hasty or orphaned)
         yield guarantee(
             "timely-detection",
             timely_us,
             untimely,
-            is_in_auto=is_outage_long,
+            is_in_auto=is_outage_long or has_untimed_outage,
+            lacks_only_bound=has_untimed_outage and not is_ruled_out,
             why_not_in_auto=hidden if is_outage_hidden else "",
             options=_tolerated_mistakes(scenario, arrivals, heard_us),
         )

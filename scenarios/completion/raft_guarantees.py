@@ -65,7 +65,9 @@ def raft_guarantees(scenario: Scenario, server: Any, conditions: Conditions) -> 
     election_us = rounds * round_us
     yield Guarantee("eventual-leader", election_us, unless, lacks_only_bound=not ruled_out)
     if scenario.release.demands_service and not conditions.byzantine:
-        yield _catch_up(scenario, options, round_us, unless)
+        lacks_only_bound = not ruled_out and scenario.release.checks_all_unknown_bounds
+        catch_up = _catch_up(scenario, options, round_us, unless)
+        yield replace(catch_up, lacks_only_bound=lacks_only_bound)
     if not unless and (options.batch_us or options.max_uncommitted):
         unless = Reason.BATCHES()
     if not unless and 0 < options.session_lifetime_us < scenario.duration_us:

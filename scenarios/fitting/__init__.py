@@ -8,6 +8,7 @@ ten.
 
 * `fit`: pins the defaults, and then applies the user's overrides, which win over them.
 * `times`: multiplies the scenario's times.
+* `long_outages`: keeps a long outage in proportion to the timers that repeat during it.
 * `dependent_settings`: adapts the settings that are fair only to the bundled defaults.
 * `detectors`: does that for the checks of a failure detector.
 

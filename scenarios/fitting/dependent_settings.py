@@ -6,7 +6,7 @@ with it. The functions in `_SPECIAL` handle those for which that would be unfair
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from typing import Any
 
 from splitbrain.protocols.machines import MACHINES
@@ -27,6 +27,14 @@ from splitbrain.scenarios.reading.setting_paths import Raw, with_values
 from splitbrain.sim.units import format_duration
 
 _MAX_SERVERS = 15
+# Pinning one of these derives checks from all the other parameters, which must be final by then.
+# The pause guard amends the checks that the detectors get.
+_PINNED_LAST = {"detectors": 1, "max_local_pause": 2}
+
+
+def in_pinning_order(defaults: Iterable[ClassDefault]) -> list[ClassDefault]:
+    """Sort a class's defaults so that each derived bound allows for all of them."""
+    return sorted(defaults, key=lambda default: _PINNED_LAST.get(default.key, 0))
 
 
 def with_default_pinned(raw: Raw, bundled: str, default: ClassDefault) -> Raw:

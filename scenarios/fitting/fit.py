@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from typing import Any
 
-from splitbrain.scenarios.fitting.dependent_settings import with_default_pinned
+from splitbrain.scenarios.fitting.dependent_settings import in_pinning_order, with_default_pinned
 from splitbrain.scenarios.fitting.detectors import (
     detection_factor,
     timeout_factor,
@@ -14,6 +14,7 @@ from splitbrain.scenarios.fitting.detectors import (
 )
 from splitbrain.scenarios.fitting.times import (
     time_factors,
+    with_backoff_default,
     with_duration_defaults,
     with_scaled_times,
 )
@@ -48,21 +49,24 @@ def with_fitted_overrides(
         return unfitted  # the bounds were written for these parameters
 
     bundled = tested.family
+    release = release_in(changes)
     raw = {"parameters": {}, "draw": {}, **raw}
     if not is_core:
-        if release_in(changes).fits_searches_outside_core:
+        if release.fits_searches_outside_core:
             raw = with_duration_defaults(raw)
         else:
             bundled = ""  # no rule for a protocol applies, so its defaults are only pinned
     raw["protocol"] = unfitted["protocol"]
-    factors = time_factors(raw, bundled, defaults)
+    factors = time_factors(raw, bundled, defaults, release)
     if bundled and any(default.key == "detectors" for default in defaults):
         slower = detection_factor(raw, defaults) if bundled == "heartbeat" else timeout_factor(raw)
         factors = factors._replace(schedule=max(factors.schedule, slower))
     elif bundled == "heartbeat" and factors.system != 1:
         raw = with_estimator_defaults(raw)
+    if release.fits_defaults_together and factors.schedule != 1:
+        raw = with_backoff_default(raw)
     fitted = with_scaled_times(raw, factors)
-    for default in defaults:
+    for default in in_pinning_order(defaults) if release.fits_defaults_together else defaults:
         fitted = with_default_pinned(fitted, bundled, default)
     fitted = with_overrides(fitted, changes)
     record = Fitting(

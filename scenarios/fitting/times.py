@@ -7,14 +7,17 @@ from fractions import Fraction
 from typing import Any, NamedTuple
 
 from splitbrain._runtime.parameters import written_name
+from splitbrain.protocols.clients.policy import Backoff
 from splitbrain.protocols.derived_defaults import is_default
 from splitbrain.protocols.spec import spec_of
+from splitbrain.scenarios.fitting.long_outages import with_shorter_outage
 from splitbrain.scenarios.process.class_defaults import ClassDefault
 from splitbrain.scenarios.process.node_kinds import parse_kinds
 from splitbrain.scenarios.process.parameters import spellings
 from splitbrain.scenarios.process.registry import resolve
 from splitbrain.scenarios.reading.draw_syntax import NEEDS, parse_draw
-from splitbrain.scenarios.reading.setting_paths import Raw
+from splitbrain.scenarios.reading.setting_paths import Raw, values_at, with_values
+from splitbrain.scenarios.releases import Release
 from splitbrain.sim.units import format_duration, parse_duration
 from splitbrain.sim.validation import FieldError
 
@@ -24,7 +27,7 @@ from splitbrain.sim.validation import FieldError
 _TIMERS = {
     "raft": ("election_timeout", "heartbeat"),
     "two-phase-commit": ("vote_timeout", "inquire", "resend"),
-    "heartbeat": ("interval", "initial_grace"),
+    "heartbeat": ("interval",),
     "rumor": ("period",),
     "ping-ack": ("timeout", "interval", "timeout_min"),
     "gossip-heartbeat": ("interval",),
@@ -37,7 +40,7 @@ _TIMERS = {
     "multi-paxos": ("election_timeout", "heartbeat"),
     "pbft": ("view_timeout", "status"),
     "bully": ("answer_timeout", "victor_timeout", "check"),
-    "omega": ("interval", "initial_grace"),
+    "omega": ("interval",),
     "fifo-broadcast": ("ask_every",),
     "causal-broadcast": ("ask_every",),
     "total-order-broadcast": ("ask_every",),
@@ -60,11 +63,20 @@ _TIMERS = {
 # grow too, but the links and the timers above need not. Nothing may be listed for a search that
 # demands strong accuracy under brief faults, because those faults would grow as well.
 _WAITS = {
+    "heartbeat": ("initial_grace",),
+    "omega": ("initial_grace",),
     "ping-ack": ("retries",),
     "three-phase-commit": ("vote_timeout", "resend"),
     "view-service": ("dead_pings",),
     "chain-master": ("dead_pings",),
 }
+# The timers that repeat throughout an outage. A long outage is meant to outlast many of their
+# rounds, and not many of the longest timeout. Without an entry, it follows the schedule.
+_RETRIES = {"two-phase-commit": ("inquire", "resend"), "heartbeat": ("interval",)}
+# With a twentieth of its length, each long outage still exceeds its scenario's time bounds.
+_MIN_OUTAGE_SHARE = Fraction(1, 20)
+# The options of a detector's checks that count heartbeats. A long timeout must not loosen them.
+_PER_HEARTBEAT = ("trust", "max_mistake", "pause_guard")
 _SYSTEM = ("parameters", "node_parameters", "link", "disk")
 _DESCRIPTION = ("name", "title", "text")
 
@@ -78,16 +90,27 @@ class TimeFactors(NamedTuple):
     Attributes:
         system: For the links, the disks and the parameters that the class leaves to the scenario.
         schedule: For the rest: the load, the faults, the time bounds and the duration.
+        retries: That of the slowest timer that repeats during an outage, or None if unknown.
     """
 
     system: Fraction
     schedule: Fraction
+    retries: Fraction | None = None
 
 
-def time_factors(raw: Raw, bundled: str, defaults: Iterable[ClassDefault]) -> TimeFactors:
+def time_factors(
+    raw: Raw, bundled: str, defaults: Iterable[ClassDefault], release: Release
+) -> TimeFactors:
     """Compare a class's timers and waits with those of a bundled scenario."""
     own = [default for default in defaults if default.value is not None]
-    factors = _pace_factors(_TIMERS.get(bundled, ()), raw, bundled, own)
+    timers = _TIMERS.get(bundled, ())
+    if bundled == "heartbeat" and not release.fits_defaults_together:
+        timers += ("initial_grace",)
+    factors = _pace_factors(timers, raw, bundled, own)
+    if bundled in _RETRIES and release.fits_defaults_together:
+        own_ratios = {one.key: _ratios(raw, bundled, one) for one in own if one.key in timers}
+        retries = (max(own_ratios.get(key, [factors.system])) for key in _RETRIES[bundled])
+        factors = factors._replace(retries=max(retries))
     waits = [default for default in own if default.key in _WAITS.get(bundled, ())]
     ratios = [ratio for wait in waits for ratio in _ratios(raw, bundled, wait)]
     return factors._replace(schedule=max([factors.schedule, *ratios]))
@@ -141,6 +164,15 @@ def with_duration_defaults(raw: Raw) -> Raw:
     return {**raw, "parameters": parameters}
 
 
+def with_backoff_default(raw: Raw) -> Raw:
+    """Write out the clients' first backoff, so that it is scaled with the cap that limits it."""
+    path = "traffic.client.backoff"
+    backoff = values_at(raw, [path]).get(path)
+    if not isinstance(backoff, Mapping):
+        return raw
+    return with_values(raw, {path: {"base": format_duration(Backoff().base_us), **backoff}})
+
+
 def with_scaled_times(raw: Raw, factors: TimeFactors) -> Raw:
     """Multiply every duration in a bundled scenario's data, including those that it draws."""
 
@@ -148,15 +180,28 @@ def with_scaled_times(raw: Raw, factors: TimeFactors) -> Raw:
         if path == NEEDS:  # of an aimed case
             return {needed: scale_setting(needed, one) for needed, one in value.items()}
         section = path.partition(".")[0]
-        return _scale(value, factors.system if section in _SYSTEM else factors.schedule)
+        return scale(path, value, factors.system if section in _SYSTEM else factors.schedule)
+
+    def scale(path: str, value: Any, factor: Fraction) -> Any:
+        if isinstance(value, Mapping):
+            return {key: scale(str(key), item, factor) for key, item in value.items()}
+        if isinstance(value, list):
+            return [scale(path, item, factor) for item in value]
+        if factors.retries is not None and path.rpartition(".")[2] in _PER_HEARTBEAT:
+            factor = factors.retries
+        return _scaled_duration(value, factor)
 
     def scale_entry(name: str, entry: Any) -> Any:
         if not (isinstance(entry, Mapping) and "one_of" in entry):
             return scale_setting(name, entry)
         parsed = parse_draw({name: entry})[name]  # which gives aimed cases their shared settings
+        cases = [parsed[index] for index in range(len(parsed))]
+        if factors.retries is not None and factors.retries < factors.schedule:
+            share = max(factors.retries / factors.schedule, _MIN_OUTAGE_SHARE)
+            usual_us = parse_duration(raw["duration"])
+            cases = [with_shorter_outage(case, share, usual_us) for case in cases]
         alternatives = [
-            {path: scale_setting(path, value) for path, value in parsed[index].items()}
-            for index in range(len(parsed))
+            {path: scale_setting(path, value) for path, value in case.items()} for case in cases
         ]
         return {"one_of": alternatives}
 
@@ -168,11 +213,7 @@ def with_scaled_times(raw: Raw, factors: TimeFactors) -> Raw:
     return scaled
 
 
-def _scale(value: Any, factor: Fraction) -> Any:
-    if isinstance(value, Mapping):
-        return {key: _scale(item, factor) for key, item in value.items()}
-    if isinstance(value, list):
-        return [_scale(item, factor) for item in value]
+def _scaled_duration(value: Any, factor: Fraction) -> Any:
     if not isinstance(value, str) or factor == 1:
         return value
     try:

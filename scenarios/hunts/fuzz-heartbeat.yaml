@@ -202,5 +202,5 @@ checks:  # each bound includes the latency; a live node is heard within an inter
   - timely-detection: {detector: bertier, bound: 2300ms, trust: 1100ms, memory: 1h, max_mistake: 1100ms}
   - timely-detection: {detector: nfd-s, bound: 3500ms, trust: 1100ms}  # origin + δ + 2η
   - eventually-perfect: {detector: fixed, bound: 10s}  # delayed messages may outlast their fault
-duration: 72s
+duration: 78s  # a duplicate may arrive at 70 s, and the longest bound with its slack is 7.7 s
 seeds: [1, 2, 3]

@@ -10,10 +10,13 @@ CaveatKind = Literal[
     "recovery-not-tested",
     "calls-not-served",
     "guarantee-not-seen",
+    "longer-bound",
+    "fault-without-effect",
 ]
 """Nothing demanded service; only a part of it was demanded; the run had too few late calls; some
-calls were never served, which may be by design or by chance; or a guarantee without a time bound
-was not seen to hold."""
+calls were never served, which may be by design or by chance; a guarantee without a time bound was
+not seen to hold; or, under the user's settings, a bundled scenario needed a longer bound than its
+own, or one of its faults had no effect."""
 
 
 class Caveat(NamedTuple):

@@ -7,10 +7,13 @@ gives the same verdict and the same notes.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any
 
+from splitbrain._runtime.parameters import written_name
 from splitbrain._runtime.text import join_with_and
+from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.process.parameters import spellings
@@ -22,6 +25,7 @@ from splitbrain.scenarios.runs.family_notes import (
     unserved_note,
 )
 from splitbrain.sim.check.result import Obligation
+from splitbrain.sim.units import parse_duration
 from splitbrain.sim.validation import FieldError
 
 FITTED = "fitted"
@@ -37,9 +41,11 @@ class Fitting:
         defaults: The parameters that keep the subclass's own default.
         time_factor: The factor by which the bounds and the duration were multiplied.
         own_checks: The ids of the checks that the user has changed, whose bounds are not ours.
-        family: The family of a class written from scratch. The fields above are then unused.
+        family: The family of a class written from scratch. It has no ``defaults`` and no factor.
         refused: The commands that such a store refuses without faults, and is not sent.
         unserved: Those that never succeed without faults, but are sent.
+        has_other_settings: Whether the bounds were written for other settings. Those of a family
+            follow a pilot of the class, so only an override makes that true of them.
     """
 
     defaults: tuple[str, ...] = ()
@@ -48,12 +54,14 @@ class Fitting:
     family: Family | None = None
     refused: tuple[str, ...] = ()
     unserved: tuple[str, ...] = ()
+    has_other_settings: bool = False
 
     def to_value(self) -> dict[str, Any]:
         """Serialize to the value of the key."""
         if self.family is not None:
             commands = {"refused": list(self.refused), "unserved": list(self.unserved)}
-            return {"family": self.family.value, **commands}
+            checks = {"own_checks": list(self.own_checks)} if self.has_other_settings else {}
+            return {"family": self.family.value, **commands, **checks}
         return {
             "defaults": list(self.defaults),
             "time_factor": self.time_factor,
@@ -70,11 +78,18 @@ def parse_fitting(value: object) -> Fitting:
             "own_checks": [*checks],
             **others,
         } if not others and all(isinstance(name, str) for name in (*defaults, *checks)):
-            return Fitting(tuple(defaults), factor, tuple(checks))
-        case {"family": str(family), "refused": [*refused], "unserved": [*unserved]} if (
+            return Fitting(tuple(defaults), factor, tuple(checks), has_other_settings=True)
+        case {"family": str(family), "refused": [*refused], "unserved": [*unserved], **others} if (
             family in tuple(Family) and all(isinstance(one, str) for one in (*refused, *unserved))
         ):
-            return Fitting(family=Family(family), refused=tuple(refused), unserved=tuple(unserved))
+            own_checks = others.get("own_checks")
+            return Fitting(
+                own_checks=tuple(map(str, own_checks)) if isinstance(own_checks, list) else (),
+                family=Family(family),
+                refused=tuple(refused),
+                unserved=tuple(unserved),
+                has_other_settings=own_checks is not None,
+            )
     raise FieldError(value, "what splitbrain wrote here", hint="remove this key")
 
 
@@ -92,11 +107,11 @@ def follows_pilot(raw: Mapping[str, Any]) -> bool:
 def fitting_notes(scenario: Scenario, violated: Iterable[str] = ()) -> Iterator[str]:
     """Say how the search was fitted. ``violated`` has the names of the results that failed."""
     fitting = fitting_of(scenario)
+    checks = {name.partition("[")[0] for name in violated}
     if fitting is not None and fitting.family is not None:
         yield family_note(scenario, fitting.family, fitting.refused)
         if fitting.unserved:
             yield unserved_note(fitting.unserved)
-        checks = {name.partition("[")[0] for name in violated}
         if fitting.family is Family.COMMIT and not checks and lacks_no_votes(scenario):
             yield (
                 "no participant was made to vote no; give the class a parameter `refuses`, a tuple "
@@ -115,8 +130,28 @@ def fitting_notes(scenario: Scenario, violated: Iterable[str] = ()) -> Iterator[
         factor = round(fitting.time_factor, 3 if fitting.time_factor < 1 else 1)
         note += f", so the time bounds and the duration are multiplied by {factor:g}"
     yield note
-    if "k" in fitting.defaults and all(spec.id != "delivered-to-all" for spec in scenario.checks):
+    if fitting.time_factor != 1 and (timers := _replaced_timers(scenario, cls)):
+        yield (
+            f"the scenario replaces the timers that {cls.__name__} inherits: "
+            f"{join_with_and(timers)}; a seed may draw other values"
+        )
+    checked = {*(spec.id for spec in scenario.checks), *checks}
+    if "k" in fitting.defaults and "delivered-to-all" not in checked:
         yield "delivery was not checked, because a rumor may die out with this k; it must go cold"
+
+
+def _replaced_timers(scenario: Scenario, cls: type) -> list[str]:
+    """Describe each single duration under ``parameters`` that differs from the class's default."""
+    timers = []
+    for name, default in spec_of(cls).params.items():
+        if not name.endswith("_us"):
+            continue
+        for key in spellings(cls, written_name(name)):
+            value = scenario.parameters.get(key)
+            with suppress(FieldError):  # a range
+                if isinstance(value, str) and parse_duration(value) != default:
+                    timers.append(f"{key} is {value}")
+    return timers
 
 
 def _replaced_default_notes(scenario: Scenario) -> Iterator[str]:

@@ -21,7 +21,6 @@ Name = Literal[
     "longer-run",
     "bundled-control",
     "bound-control",
-    "unmet-guarantees",
     "supposition",
     "stranded",
 ]

@@ -17,6 +17,7 @@ from splitbrain.scenarios.checks.connectivity import lasting_records
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
 from splitbrain.scenarios.checks.histories import operations_of
 from splitbrain.scenarios.runs.caveats import Caveat
+from splitbrain.scenarios.runs.idle_faults import idle_fault_caveat
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.verdict.experiment import NOT_OWED, Name, Outcome, is_violated
 from splitbrain.sim.cluster import OperationRecord
@@ -81,7 +82,7 @@ class Notes:
         return not self._lacks_late_success()
 
     def _all(self, *, only_caveats: bool) -> list[_Note]:
-        unmet = self._outcomes.get("unmet-guarantees", NOT_OWED)
+        unmet = self._outcomes.get("bound-control", NOT_OWED)
         if unmet.replacement is not None:
             return [_Note(unmet.text)]
         if self._has_finding():
@@ -92,6 +93,7 @@ class Notes:
             notes = self._on_recovery(only_caveats)
         stated = [note.caveat for note in notes]
         caveats = dict.fromkeys(outcome.caveat for outcome in self._outcomes.values())
+        caveats[idle_fault_caveat(self._run.excused_faults)] = None
         return notes + [_Note.of(one) for one in caveats if one and one not in stated]
 
     def _has_finding(self) -> bool:

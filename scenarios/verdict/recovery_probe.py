@@ -33,6 +33,7 @@ from typing import ClassVar, Self
 
 from splitbrain.scenarios.checks import recovers, tolerance
 from splitbrain.scenarios.checks.evaluation import evaluate_only
+from splitbrain.scenarios.checks.healing import why_no_client_is_owed_service
 from splitbrain.scenarios.checks.recovery_period import describe_control, name_types
 from splitbrain.scenarios.checks.violation_kinds import error_as_violation, error_kind
 from splitbrain.scenarios.runs.caveats import Caveat
@@ -314,6 +315,8 @@ class RecoveryProbe(Experiment):
             self._why_invalid = "a longer run cannot be simulated"
         elif self._recovery.core is not None and isinstance(core, tolerance.Exemption):
             self._why_invalid = f"in a longer run {core.why}"  # the voters may have changed
+        elif why := why_no_client_is_owed_service(later):
+            self._why_invalid = f"in a longer run {why}"
         elif recovers.healed_at(later) != self._recovery.fault_end_us:
             self._why_invalid = "a longer run has further faults"  # injected by a SimPy process
         elif result.end_us > self.start_us:

@@ -49,7 +49,13 @@ from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.runs.caveats import Caveat
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.traffic.schedule import ClientLoops
-from splitbrain.scenarios.verdict.bundled_control import as_bundled
+from splitbrain.scenarios.verdict.control import (
+    MARGIN,
+    repeat,
+    run_control,
+    seeds_from,
+    without_control,
+)
 from splitbrain.scenarios.verdict.experiment import NEVER_EXTENDED, Experiment, Outcome, is_violated
 from splitbrain.scenarios.verdict.simulator import Simulation, Simulator, advance, without_checks
 from splitbrain.sim.check.evidence import Evidence
@@ -67,8 +73,6 @@ _MIN_UNANSWERED = 2  # one lost reply is no silence
 _CONTROLS = 12
 _REPETITIONS = 7
 _SILENT_REPETITIONS = 5
-# The other seeds get only a quarter of the bound, so a control that is nearly as slow acquits.
-_MARGIN = 4
 _TICKS = 256  # the steps of a wait
 _TICKS_PER_ATTEMPT = 16
 _ALLOW_SILENCE = f"If that is correct, pass {SWITCH_OFF}"
@@ -134,7 +138,7 @@ class Silence(Experiment):
         try:
             return self._compare(run, simulator)
         except (RunError, FieldError):  # a protocol need not expect the calls that we repeat
-            return self.skip("a longer run or the bundled class raises an exception")
+            return self.skip("a longer run raises an exception")
 
     def _compare(self, run: RunResult, simulator: Simulator) -> Outcome:
         scenario = run.scenario
@@ -151,19 +155,31 @@ class Silence(Experiment):
         if known := [kind for kind in silent if kind in scope_of(run.cluster).unserved_types]:
             return self._convict(run, own, known, bound_us)
 
-        control = as_bundled(again)
+        # The other seeds get only a part of the bound, so a control that is nearly as slow acquits.
+        wait_us = bound_us // MARGIN
         served: set[type] = set()
-        for seed in range(run.seed, run.seed + _CONTROLS):
-            trial = self._try(simulator, control, seed, bound_us // _MARGIN)
-            served |= trial.served
-            silent = [kind for kind in silent if kind not in trial.unserved]
-            if not silent:
-                break
-        silent = [kind for kind in silent if kind in served]
+
+        def serves_some(control: Scenario, seed: int) -> bool:
+            trial = self._try(simulator, control, seed, wait_us)
+            served.update(trial.served)
+            silent[:] = [kind for kind in silent if kind not in trial.unserved]
+            return bool(silent)
+
+        def is_silent(scenario: Scenario, seed: int) -> bool:
+            unserved = self._try(simulator, scenario, seed, wait_us).unserved
+            return any(kind in unserved for kind in silent)
+
+        if run_control(again, serves_some, seeds_from(run.seed, _CONTROLS)).answer == "cannot-run":
+            calls = [call for kind in silent for call in own.unserved[kind]]
+            result = without_control(f"{_describe(calls)} was never served")
+            recovers.set_result(run, result)
+            return Outcome(result.why)
+        silent[:] = [kind for kind in silent if kind in served]
         if not silent:
             return Outcome("the bundled class does not serve such calls either")
 
-        if not self._is_reproducible(simulator, again, run.seed, bound_us // _MARGIN, silent):
+        other_seeds = seeds_from(run.seed + 1, _REPETITIONS)
+        if repeat(again, is_silent, other_seeds, needed=_SILENT_REPETITIONS).answer != "passes":
             calls = [call for kind in silent for call in own.unserved[kind]]
             text = (
                 f"{_describe(calls)} was never served, although the bundled class serves it; "
@@ -177,18 +193,6 @@ class Silence(Experiment):
         recovers.set_result(run, self._violation(run, calls, bound_us))
         text = "the bundled class serves calls that the subclass does not"
         return Outcome(text, details=dict.fromkeys(silent, "unserved"))
-
-    def _is_reproducible(
-        self, simulator: Simulator, scenario: Scenario, seed: int, wait_us: int, kinds: list[type]
-    ) -> bool:
-        """Return whether enough other seeds leave one of these types unserved too."""
-        silent = 0
-        for tried in range(1, _REPETITIONS + 1):
-            trial = self._try(simulator, scenario, seed + tried, wait_us)
-            silent += any(kind in trial.unserved for kind in kinds)
-            if silent == _SILENT_REPETITIONS or tried - silent > _REPETITIONS - _SILENT_REPETITIONS:
-                break
-        return silent == _SILENT_REPETITIONS
 
     # -- one longer run -------------------------------------------------------------------
 

@@ -16,7 +16,6 @@ from splitbrain.scenarios.verdict.simulator import Simulator
 from splitbrain.scenarios.verdict.stranded import Stranded
 from splitbrain.scenarios.verdict.suppositions import Suppositions
 from splitbrain.scenarios.verdict.transaction_probe import TransactionProbe
-from splitbrain.scenarios.verdict.unmet_guarantees import UnmetGuarantees
 
 EXPERIMENTS: tuple[type[Experiment], ...] = (
     RecoveryProbe,  # Does each type of operation succeed again?
@@ -25,8 +24,7 @@ EXPERIMENTS: tuple[type[Experiment], ...] = (
     OverdueProgress,  # Do the calls that hang at the end meet their deadlines?
     LongerRun,  # Does an excused suspicion come in the end?
     BundledControl,  # Does the bundled Raft serve where a subclass stalls?
-    BoundControl,  # Does the bundled class meet a bound that a subclass misses?
-    UnmetGuarantees,  # Does a subclass never meet a guarantee that has no known bound?
+    BoundControl,  # Is a guarantee met in the end, if its deadline is ours or unknown?
     Silence,  # Does the bundled class serve the calls that a subclass leaves unanswered?
     MissingReplies,  # Does a protocol of the user's own never answer some type of operation?
     Suppositions,  # Would the system have served if a fault had lasted?

@@ -29,10 +29,9 @@ its writes. The report then says whether the bundled class commits that transact
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from copy import copy
 from dataclasses import replace
-from functools import cached_property
+from functools import cached_property, partial
 from typing import TYPE_CHECKING, Any, NamedTuple, Self
 
 from splitbrain.protocols.commit.transactions import Transact
@@ -56,14 +55,13 @@ from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.caveats import Caveat
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.verdict import transaction_findings as findings
-from splitbrain.scenarios.verdict.bundled_control import as_bundled
+from splitbrain.scenarios.verdict.control import completed, repeat, run_control, seeds_from
 from splitbrain.scenarios.verdict.experiment import NEVER_EXTENDED, Experiment, Outcome, is_violated
 from splitbrain.scenarios.verdict.simulator import Simulation, Simulator, Target, without_checks
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.cluster import Cluster, OperationRecord
 from splitbrain.sim.cluster.node import RunError
 from splitbrain.sim.faults.plan import Plan
-from splitbrain.sim.validation import FieldError
 
 if TYPE_CHECKING:
     from splitbrain.sim.check.result import Result
@@ -283,26 +281,30 @@ class TransactionProbe(Experiment):
     def _commits_in_new_clusters(
         self, node: NodeId, transaction: Any, simulator: Simulator
     ) -> bool:
-        runs = self._try_in_new_clusters(self.first.scenario, node, transaction, simulator)
-        return all(map(_has_committed, runs))
+        def commits(scenario: Scenario, seed: int) -> bool:
+            return _has_committed(self._try_anew(scenario, seed, node, transaction, simulator))
+
+        seeds = seeds_from(self.first.seed, _CONTROLS)
+        return repeat(self.first.scenario, commits, seeds).answer == "passes"
 
     def _find_departure(self, node: NodeId, transaction: Any, simulator: Simulator) -> str:
         """Say that only the bundled class commits this in new clusters, or return ""."""
-        scenario = self.first.scenario
-        try:
-            controls = self._try_in_new_clusters(as_bundled(scenario), node, transaction, simulator)
-            if not all(map(_has_committed, controls)):
-                return ""
-        except FieldError:  # the scenario needs something that only the subclass has
+        attempt = partial(self._try_anew, node=node, transaction=transaction, simulator=simulator)
+
+        def commits(scenario: Scenario, seed: int) -> bool:
+            return _has_committed(completed(attempt(scenario, seed)))
+
+        seeds = seeds_from(self.first.seed, _CONTROLS)
+        if run_control(self.first.scenario, commits, seeds).answer != "passes":
             return ""
-        runs = list(self._try_in_new_clusters(scenario, node, transaction, simulator))
+        runs = [attempt(self.first.scenario, seed) for seed in seeds]
         if any(run.error or _has_committed(run) for run in runs):
             return ""
         return findings.describe_departure(self.first, [run.history[-1] for run in runs])
 
-    def _try_in_new_clusters(
-        self, scenario: Scenario, node: NodeId, transaction: Any, simulator: Simulator
-    ) -> Iterator[RunResult]:
+    def _try_anew(
+        self, scenario: Scenario, seed: int, node: NodeId, transaction: Any, simulator: Simulator
+    ) -> RunResult:
         scenario = replace(without_checks(scenario), workload=())
 
         def script(run: Simulation) -> RunResult:
@@ -317,8 +319,7 @@ class TransactionProbe(Experiment):
                 return replace(run.result(), error=error)
             return run.result()
 
-        for seed in range(self.first.seed, self.first.seed + _CONTROLS):
-            yield simulator.run_variant(scenario, seed, script=script, plan=Plan())
+        return simulator.run_variant(scenario, seed, script=script, plan=Plan())
 
     # -- results --------------------------------------------------------------------------
 

@@ -11,69 +11,59 @@ In every other case the guarantee stays left out, with a caveat that says whethe
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import partial
-from typing import Self
 
 from splitbrain.protocols.values import MINUTE
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.rounding import round_up
-from splitbrain.scenarios.checks.unknown_bounds import Unmet, calm_from_us
-from splitbrain.scenarios.model import CheckSpec, Scenario
+from splitbrain.scenarios.checks.unknown_bounds import Unmet, bounds_of, calm_from_us
+from splitbrain.scenarios.model import UNKNOWN_BOUND, CheckSpec, Scenario, split_entry
 from splitbrain.scenarios.runs.caveats import Caveat
 from splitbrain.scenarios.runs.result import RunResult
-from splitbrain.scenarios.verdict.bundled_control import (
-    CONTROL_SEEDS,
-    as_bundled,
-    run_controls,
-)
 from splitbrain.scenarios.verdict.conclusion import check_with
+from splitbrain.scenarios.verdict.control import (
+    CONTROL_SEEDS,
+    MARGIN,
+    completed,
+    repeat,
+    run_control,
+    seeds_from,
+    without_control,
+)
 from splitbrain.scenarios.verdict.disconnections import describe_disconnection, remedy_for_topology
-from splitbrain.scenarios.verdict.experiment import NEVER_EXTENDED, Experiment, Outcome, is_violated
+from splitbrain.scenarios.verdict.experiment import Outcome
 from splitbrain.scenarios.verdict.simulator import Simulator
 from splitbrain.sim.faults.plan import serialize_plan
 from splitbrain.sim.units import format_duration
 
 _BOUND = 8  # in multiples of the time that the run had left after its faults
-_MARGIN = 4  # by which the bundled class must beat that bound
 _check = partial(check_with, ())
 
 
-@dataclass
-class UnmetGuarantees(Experiment):
-    """Replaces the run by a longer one that is violated, or leaves the ``unmet`` checks out."""
+def left_out(unmet: list[Unmet]) -> Outcome:
+    """Return the outcome for guarantees that cannot be examined."""
+    text = ". ".join(one.result.why for one in unmet)
+    return Outcome(text, caveat=Caveat("guarantee-not-seen", text) if unmet else None)
 
-    name = "unmet-guarantees"
-    unmet: list[Unmet]
 
-    @classmethod
-    def owed_by(cls, run: RunResult) -> Self | None:
-        """Return the experiment if a check with an unknown bound was not seen to hold."""
-        return cls(run.unmet) if run.unmet and not is_violated(run) else None
-
-    def perform(self, run: RunResult, simulator: Simulator) -> Outcome:
-        """Try to convict a changed class of each unmet guarantee."""
-        if simulator.probing == "never":
-            return self.skip(NEVER_EXTENDED)
-        explained = []
-        for unmet in self.unmet:
-            result = unmet.result
-            if not result.vacuous:
-                outcome = _examine(run, unmet, simulator)
-                if outcome.replacement is not None:
-                    return outcome
-                result = replace(result, why=f"{result.why}; {outcome.text}")
-            explained.append((unmet.name, result))
-        text = ". ".join(result.why for _, result in explained)
-        if run.checks == [(unmet.name, unmet.result) for unmet in self.unmet]:
-            run.checks = [*explained]  # nothing else was checked, so this is the verdict's reason
-            return Outcome(text)
-        return Outcome(text, caveat=Caveat("guarantee-not-seen", text))
-
-    def skip(self, why: str) -> Outcome:
-        """Leave the guarantees out."""
-        text = ". ".join(unmet.result.why for unmet in self.unmet)
-        return Outcome(why, "skipped", Caveat("guarantee-not-seen", text))
+def examine(run: RunResult, simulator: Simulator) -> Outcome:
+    """Replace the run by a longer one that is violated, or leave its unmet guarantees out."""
+    is_all_unmet = run.checks == [(unmet.name, unmet.result) for unmet in run.unmet]
+    explained = []
+    for unmet in run.unmet:
+        if not unmet.result.vacuous:
+            outcome = _examine(run, unmet, simulator)
+            if outcome.replacement is not None:
+                return outcome
+            why = f"{unmet.result.why}; {outcome.text}"
+            unmet = unmet._replace(result=replace(unmet.result, why=why))
+        explained.append(unmet)
+    outcome = left_out(explained)
+    if is_all_unmet:  # nothing else was checked, so this is the verdict's reason
+        run.checks = [(unmet.name, unmet.result) for unmet in explained]
+        return Outcome(outcome.text)
+    return outcome
 
 
 def _examine(run: RunResult, unmet: Unmet, simulator: Simulator) -> Outcome:
@@ -93,10 +83,14 @@ def _examine(run: RunResult, unmet: Unmet, simulator: Simulator) -> Outcome:
     # Whatever meets the bound then lasts for over a quarter of the time, and so would be seen.
     duration_us = round_up(calm_us + bound_us * 7 // 5, digits=2)
     duration = format_duration(duration_us)
-    longer = _variant(run, spec, bound_us, duration_us)
+    longer = with_only(run, spec, bound_us, duration_us)
 
-    def misses(seed: int) -> bool:
-        return "violated" in _verdicts(simulator.run_variant(longer, seed, check=_check), spec)
+    def meets(scenario: Scenario, seed: int) -> bool:
+        again = completed(simulator.run_variant(scenario, seed, check=_check))
+        return _verdicts(again, spec) == {"ok"}
+
+    def misses(scenario: Scenario, seed: int) -> bool:
+        return "violated" in _verdicts(simulator.run_variant(scenario, seed, check=_check), spec)
 
     verdicts = _verdicts(simulator.run_variant(longer, run.seed, check=_check), spec)
     if verdicts == {"ok"}:
@@ -106,17 +100,17 @@ def _examine(run: RunResult, unmet: Unmet, simulator: Simulator) -> Outcome:
     if is_bundled:
         remedy = remedy_for_topology(run, spec.id)
         return Outcome(f"a run of {duration} does not meet it either; {remedy}")
-    control = as_bundled(_variant(run, spec, bound_us // _MARGIN, duration_us))
-    n_passed = 0
-    for again in run_controls(control, run.seed, simulator):
-        if _verdicts(again, spec) != {"ok"}:
-            break
-        n_passed += 1
-    if n_passed < CONTROL_SEEDS:
+    seeds = seeds_from(run.seed)
+    control = run_control(longer, meets, seeds, margin=MARGIN)
+    if control.answer == "cannot-run":
+        undecided = without_control(f"a run of {duration} does not meet {unmet.name}")
+        run.checks = [*run.checks, (unmet.name, undecided)]
+        return Outcome("the bundled class cannot run this scenario")
+    if control.answer == "fails":
         cause = disconnection or remedy_for_topology(run, spec.id)
         return Outcome(f"the bundled class does not meet it reliably either; {cause}")
     # A guarantee that fails by chance may have spared the bundled class by chance.
-    if not all(map(misses, range(run.seed + 1, run.seed + CONTROL_SEEDS))):
+    if repeat(longer, misses, seeds[1:]).answer != "passes":
         return Outcome("some seeds meet it and others do not; to demand it, write a `bound`")
 
     result = simulator.run_variant(longer, run.seed, check=_check, is_shown=True)
@@ -128,23 +122,33 @@ def _examine(run: RunResult, unmet: Unmet, simulator: Simulator) -> Outcome:
     return Outcome(text, replacement=result)
 
 
-def _variant(run: RunResult, spec: CheckSpec, bound_us: int, duration_us: int) -> Scenario:
-    """Return a longer scenario with the run's faults, and only this check with this bound."""
-    selection = {"detector": name} if (name := spec.parameters.get("detector")) else {}
+def with_only(run: RunResult, spec: CheckSpec, bound_us: int, duration_us: int) -> Scenario:
+    """Return a scenario with the run's faults, and only this check with this bound."""
+    bounds_us = bounds_of(spec.id, spec.parameters, bound_us)
+    bounds = {name.removesuffix("_us"): format_duration(us) for name, us in bounds_us.items()}
+    parameters = {name: value for name, value in spec.parameters.items() if name != UNKNOWN_BOUND}
     plan = run.initial_plan_to_write
     raw = {key: value for key, value in run.scenario.raw.items() if key != "nemesis"}
     raw["duration"] = format_duration(duration_us)
     raw["faults"] = serialize_plan(plan)
-    raw["checks"] = [{spec.id: {**selection, "bound": format_duration(bound_us)}}]
+    raw["checks"] = [{spec.id: {**_written_options(run.scenario, spec), **bounds}}]
     return replace(
         run.scenario,
         raw=raw,
         duration_us=duration_us,
         faults=plan,
         nemesis=None,
-        checks=(CheckSpec(spec.id, {**selection, "bound_us": bound_us}),),
+        checks=(CheckSpec(spec.id, {**parameters, **bounds_us}),),
         completion=None,
     )
+
+
+def _written_options(scenario: Scenario, spec: CheckSpec) -> dict[str, object]:
+    """Return the options of a check, such as its ``detector``, as the scenario writes them."""
+    assumed = {} if scenario.completion is None else scenario.completion.assumed
+    entries = assumed.get("checks") or scenario.raw.get("checks") or ()
+    pairs = zip(scenario.checks, entries, strict=False)
+    return next((dict(split_entry(entry)[1]) for one, entry in pairs if one == spec), {})
 
 
 def _verdicts(run: RunResult, spec: CheckSpec) -> set[str]:

@@ -15,4 +15,5 @@ def conviction(run):
     for name, result in run.checks:
         if isinstance(result, Unknown) and result.obligation == FAIR_BOUND:
             return f"a control withdrew the violation of {name}: {result.why}"
-    return ""
+    longer = (caveat.text for caveat in run.caveats if caveat.kind == "longer-bound")
+    return next(longer, "")

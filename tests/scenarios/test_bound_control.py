@@ -4,7 +4,7 @@ import pytest
 
 import splitbrain as sb
 from splitbrain.protocols.consensus.raft.server import RaftServer
-from splitbrain.scenarios.verdict.bundled_control import as_bundled
+from splitbrain.scenarios.verdict.control import as_bundled
 from tests.scenarios.fitting import subclasses as own
 
 pytestmark = pytest.mark.slow

@@ -49,13 +49,14 @@ def reference(experiment):
 
 
 def test_every_experiment_has_a_scenario():
-    assert set(CASES) == {*get_args(Name), *(experiment.name for experiment in EXPERIMENTS)}
+    names = {case.partition("/")[0] for case in CASES}
+    assert names == {*get_args(Name), *(experiment.name for experiment in EXPERIMENTS)}
 
 
 @every_case
 def test_scenario_calls_for_its_experiment(experiment):
     run, case = reference(experiment), CASES[experiment]
-    assert run.conclusion.outcomes[experiment].status == "performed"
+    assert run.conclusion.outcomes[experiment.partition("/")[0]].status == "performed"
     assert run.verdict.verdict == case.verdict
     assert any(case.says in text for text in (run.verdict.why, *run.notes))
 

@@ -20,7 +20,7 @@ from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.process.profiles import PROFILES
 from splitbrain.scenarios.process.registry import resolve
 from splitbrain.scenarios.runner import run_scenario
-from splitbrain.scenarios.verdict import silence
+from splitbrain.scenarios.verdict import control
 
 pytestmark = pytest.mark.moderate
 
@@ -368,7 +368,7 @@ class Unresponsive(RumorMongering):
 def test_reruns_do_not_repeat_the_controls_of_a_silence(monkeypatch):
     run = run_of(Unresponsive)
     controls = []
-    as_bundled = silence.as_bundled
-    monkeypatch.setattr(silence, "as_bundled", lambda one: controls.append(one) or as_bundled(one))
+    as_bundled = control.as_bundled
+    monkeypatch.setattr(control, "as_bundled", lambda one: controls.append(one) or as_bundled(one))
     explanation = explain(run)
     assert (explanation.check, explanation.needless_faults, controls) == ("recovers", 1, [])

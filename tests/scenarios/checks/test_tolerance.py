@@ -265,7 +265,7 @@ def test_the_limits_apply_if_the_bundled_class_cannot_run_the_scenario():
     within_limits = run(UNANIMOUS, restart, CRASH, checks=BRIEF)
     assert "Without the faults, such operations succeed" in within_limits.verdict.why
     lossy = run(UNANIMOUS, restart, CRASH, link={"loss": "25%"})
-    assert lossy.passed and "too many messages are lost" in lossy.notes[0]
+    assert lossy.verdict.verdict == "unknown" and "cannot run this scenario" in lossy.verdict.why
 
 
 # -- an outage until the end ----------------------------------------------------------------------

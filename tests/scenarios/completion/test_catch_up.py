@@ -146,7 +146,7 @@ def test_server_must_catch_up_while_the_configuration_has_it(protocol, voters, c
 )
 def test_no_bound_is_derived_for_a_repair_of_unknown_length(sections, remedy):
     scenario = sb.load({"protocol": "raft", "checks": "auto", **sections})
-    assert remedy in dict(scenario.completion.omitted)["followers-catch-up"]
+    assert remedy in dict(scenario.completion.omitted)["the time bound of followers-catch-up"]
 
 
 def test_bound_allows_for_each_chunk_of_a_snapshot():

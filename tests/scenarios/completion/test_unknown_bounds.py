@@ -119,7 +119,7 @@ SEEN = [
 @pytest.mark.parametrize(("protocol", "sections", "check"), SEEN)
 def test_guarantee_that_is_seen_passes_and_replays(protocol, sections, check):
     result = run(protocol, **sections)
-    assert result.passed and unknown_bounds(result) == [check]
+    assert result.passed and check in unknown_bounds(result)
     assert f"{check} was seen to hold, but its time was not judged" in str(result)
     assert sb.run(dict(result.scenario.raw), 1, trace=False).checks == result.checks
     earlier = sb.load({"protocol": protocol, "checks": "auto", "release": "1.0", **sections})

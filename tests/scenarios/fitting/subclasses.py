@@ -29,6 +29,10 @@ class SlowRaftWithoutQuorum(SlowRaft):
             self.commit_to(ctx, index)
 
 
+class FastRaft(RaftServer):
+    options = RaftOptions(election_timeout_us=(12 * MS, 24 * MS), heartbeat_us=6 * MS)
+
+
 class PatientRaft(RaftServer):
     options = RaftOptions(election_timeout_us=(100 * MS, SECOND))
 
@@ -87,6 +91,21 @@ class OwnDeafTimeout(SlowDeafHeartbeat):
     detectors = OwnTimeout.detectors
 
 
+class LongGrace(PushHeartbeat):
+    initial_grace_us = 20 * SECOND
+
+
+class StartupGrace(PushHeartbeat):
+    detectors = (("node", FixedTimeout(10 * SECOND)),)
+    initial_grace_us = 60 * SECOND
+
+
+class Hasty(PushHeartbeat):
+    """Has a bug: its timeout is shorter than the interval."""
+
+    detectors = (("node", FixedTimeout(300 * MS)),)
+
+
 class GuardedHeartbeat(PushHeartbeat):
     max_local_pause_us = 3 * SECOND
 
@@ -94,6 +113,12 @@ class GuardedHeartbeat(PushHeartbeat):
 class SlowCommit(TwoPhaseCommit):
     vote_timeout_us = 2 * SECOND
     resend_us = 4 * SECOND
+
+
+class QuickRetries(TwoPhaseCommit):
+    vote_timeout_us = 30 * SECOND
+    inquire_us = SECOND
+    resend_us = 500 * MS
 
 
 class CooperativeCommit(TwoPhaseCommit):

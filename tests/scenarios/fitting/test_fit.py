@@ -8,6 +8,7 @@ from splitbrain import MS, SECOND
 from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.reading.drawn_configurations import validating_values_late
 from splitbrain.scenarios.runs.fitting_record import fitting_notes, parse_fitting
+from splitbrain.sim.units import parse_duration
 from splitbrain.sim.validation import FieldError
 from splitbrain.testing import scenarios
 from tests.scenarios.fitting import subclasses as own
@@ -69,6 +70,68 @@ def test_aimed_cases_keep_their_shared_settings_when_the_times_are_scaled():
     draw = sb.load("fuzz-raft", protocol=own.SlowRaft).raw["draw"]
     cases = [case for case in draw["bundled_lasting_faults"]["one_of"] if case]
     assert {case["traffic.client.timeout"] for case in cases} == {"2s"}  # ten times 200 ms
+
+
+@pytest.mark.moderate
+def test_the_backoff_of_the_clients_follows_a_fast_raft():
+    backoff = sb.load("fuzz-raft", protocol=own.FastRaft).traffic.options.backoff
+    assert (backoff.base_us, backoff.cap_us) == (3 * MS, 15 * MS)
+
+
+@pytest.mark.moderate
+@pytest.mark.parametrize(("release", "interval_us"), [(None, SECOND), ("1.1", 30 * SECOND)])
+def test_a_long_initial_grace_does_not_slow_the_heartbeats(release, interval_us):
+    scenario = sb.load("fuzz-heartbeat", protocol=own.StartupGrace, release=release)
+    assert first_process(scenario, 1).interval_us == interval_us
+
+
+@pytest.mark.moderate
+def test_a_long_initial_grace_leaves_no_more_time_to_trust_a_live_node():
+    fixed = sb.load("fuzz-heartbeat", protocol=own.LongGrace).raw["checks"][0]["timely-detection"]
+    assert (fixed["bound"], fixed["trust"]) == ("31s", "1100ms")
+
+
+@pytest.mark.moderate
+def test_the_bound_of_a_detector_allows_for_the_initial_grace_of_its_class():
+    (check,) = sb.load("fuzz-heartbeat", protocol=own.StartupGrace).checks
+    assert 60 * SECOND < check.parameters["bound_us"] < 70 * SECOND
+
+
+@pytest.mark.moderate
+@pytest.mark.parametrize(("release", "outage_s"), [(None, 1800), ("1.1", 36_000)])
+def test_a_long_vote_timeout_does_not_stretch_a_long_outage(release, outage_s):
+    draw = sb.load("fuzz-2pc", protocol=own.QuickRetries, release=release).raw["draw"]
+    cases = draw["bundled_aimed_cases"]["one_of"]
+    long_cases = [case for case in cases if "duration" in case.get("needs", ())]
+    assert len(long_cases) == 2
+    for case in long_cases:
+        end_us = parse_duration(case["faults+"][0]["until"])
+        assert end_us == outage_s * SECOND
+        # The time to recover, and the calls in it, follow the bounds.
+        assert parse_duration(case["needs"]["duration"]) - end_us == 300 * 6 * SECOND
+        assert parse_duration(case["needs"]["workload"][-1]["at"]) - end_us == 300 * 3 * SECOND
+
+
+@pytest.mark.moderate
+def test_the_report_names_the_inherited_timers_that_are_replaced():
+    notes = fitting_notes(sb.load("fuzz-2pc", protocol=own.SlowCommit))
+    assert any("inherits: inquire is 2s;" in note for note in notes)
+
+
+@pytest.mark.slow
+@pytest.mark.filterwarnings("error")
+def test_a_campaign_reports_the_warnings_about_the_setup_without_raising_them():
+    (expected,) = sb.run("fuzz-heartbeat", protocol=own.Hasty, seed=2).setup_warnings
+    result = sb.campaign("fuzz-heartbeat", protocol=own.Hasty, seeds=[2])
+    assert [warning["message"] for warning in result.warnings] == [expected]
+
+
+@pytest.mark.moderate
+def test_a_heartbeat_seed_without_a_nemesis_lasts_until_its_deadlines():
+    scenario = sb.load("fuzz-heartbeat")
+    last_duplicate_us = (40 + 3 + 27) * SECOND
+    longest_bound_us = (5700 + 2000) * MS
+    assert scenario.duration_us > last_duplicate_us + longest_bound_us
 
 
 def test_an_override_wins_over_the_default_of_the_class():

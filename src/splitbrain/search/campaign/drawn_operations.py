@@ -9,9 +9,8 @@ the operation succeeds there, and otherwise gets a note.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from contextlib import suppress
 from dataclasses import replace
-from functools import cache
+from functools import partial
 from typing import TYPE_CHECKING
 
 from splitbrain._runtime import shell
@@ -24,7 +23,7 @@ from splitbrain.scenarios.runs.failed_admin_operations import (
     optional_operations,
     optional_successes,
 )
-from splitbrain.scenarios.verdict.bundled_control import as_bundled
+from splitbrain.scenarios.verdict import control as controls
 from splitbrain.scenarios.verdict.simulator import silence
 
 if TYPE_CHECKING:
@@ -142,26 +141,20 @@ def run_control(scenario: Scenario, seeds_by_operation: Mapping[str, list[int]])
     It must succeed in `_CONVINCING_SEEDS` of them, or in more than half. An operation is omitted
     if the bundled class cannot run the scenario.
     """
+    successes_by_seed: dict[int, Mapping[str, int]] = {}
 
-    @cache
-    def successes_in(seed: int) -> Mapping[str, int]:
-        control = replace(as_bundled(scenario.for_seed(seed)), checks=())
-        with silence():
-            run = run_scenario(control, seed, trace=False, probing="never")
-        return optional_successes(control, run.history, run.settled)
-
-    def succeeds(name: str, seeds: list[int]) -> bool:
-        lacking = min(_CONVINCING_SEEDS, len(seeds) // 2 + 1)
-        for tried, seed in enumerate(seeds):
-            if lacking == 0 or lacking > len(seeds) - tried:
-                break
-            if successes_in(seed).get(name):
-                lacking -= 1
-        return lacking == 0
+    def succeeds(name: str, bundled: Scenario, seed: int) -> bool:
+        if seed not in successes_by_seed:
+            with silence():
+                run = run_scenario(replace(bundled, checks=()), seed, trace=False, probing="never")
+            successes_by_seed[seed] = optional_successes(bundled, run.history, run.settled)
+        return bool(successes_by_seed[seed].get(name))
 
     control = {}
-    for name, seeds in seeds_by_operation.items():
-        # The scenario may use something that only the subclass has. A verdict must not be lost.
-        with suppress(Exception):
-            control[name] = succeeds(name, seeds[:_MAX_CONTROL_SEEDS])
+    for name, all_seeds in seeds_by_operation.items():
+        seeds = all_seeds[:_MAX_CONTROL_SEEDS]
+        needed = min(_CONVINCING_SEEDS, len(seeds) // 2 + 1)
+        answer, _ = controls.run_control(scenario, partial(succeeds, name), seeds, needed=needed)
+        if answer != "cannot-run":
+            control[name] = answer == "passes"
     return control

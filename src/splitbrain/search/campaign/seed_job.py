@@ -41,7 +41,11 @@ from splitbrain.search.campaign.seed_rows import (
     flatten_metrics,
     result_fields,
 )
-from splitbrain.search.campaign.seed_warnings import mark_program_warnings, recorded_warnings
+from splitbrain.search.campaign.seed_warnings import (
+    mark_program_warnings,
+    recorded_warnings,
+    setup_warning_rows,
+)
 from splitbrain.search.campaign.tally import FAILING_VERDICTS
 from splitbrain.sim.campaign.result_store import Row
 from splitbrain.sim.programs.lifecycle import CannotRun
@@ -155,6 +159,7 @@ class SeedJob:
         if scenario.kinds.has_asyncio:
             warned = mark_program_warnings(warned)
         drawn = {"drawn": dict(scenario.drawn)} if scenario.drawn else {}
+        warned += row.pop("warnings", ())
         row = {"seed": seed, **drawn, **row, **({"warnings": warned} if warned else {})}
         if self.coverage:
             row |= {"metrics": flatten_metrics(row["metrics"]), **coverage_fields(probe)}
@@ -184,7 +189,9 @@ class SeedJob:
     def _run(self, scenario: Scenario, seed: int, probe: Probe) -> Row:
         from splitbrain.scenarios.checks.rumor_traffic import never_stops
         from splitbrain.scenarios.checks.run_measures import detection_overrun_us
+        from splitbrain.scenarios.ignored_settings import ignored_settings
         from splitbrain.scenarios.runner import run_scenario
+        from splitbrain.scenarios.setup_warnings import setup_warnings
         from splitbrain.search.campaign.inspection_plans import plan_inspection
         from splitbrain.search.confirmation import confirm_failure
 
@@ -214,6 +221,10 @@ class SeedJob:
                     row["never_stops"] = True
         else:
             row = {**exception_fields(run.error), "faults": faults_of(run.usage, run.fault_records)}
+        ignored = ignored_settings(run)  # a campaign has a note for each that no seed used
+        row["warnings"] = setup_warning_rows(
+            message for message in setup_warnings(run) if message not in ignored
+        )
         return row if plan is None else {**row, "inspection_plan": plan}
 
 

@@ -31,7 +31,8 @@ A row is one line of ``seeds.jsonl``, with these keys::
     spans_crash, reads_back  if a node recovered after a success: whether a later operation
                              succeeded, and whether one returned earlier data
     warnings                 each with category and message, and module and line if known;
-                             of_program is true for those of a run of programs
+                             of_program is true for those of a run of programs, and of_setup for
+                             those about the setup, which are not Python warnings
     metrics                  values by dotted path; times in µs
     faults                   for each kind of fault: how many were planned, how many took effect,
                              and how many effects they had

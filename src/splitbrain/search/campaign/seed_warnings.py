@@ -1,4 +1,4 @@
-"""Carries the Python warnings of a seed from its worker to the caller, as plain data."""
+"""Carries the warnings of a seed from its worker to the caller, as plain data."""
 
 from __future__ import annotations
 
@@ -50,6 +50,13 @@ def mark_program_warnings(rows: Iterable[dict[str, Any]]) -> list[dict[str, Any]
     return [row if row["category"] == unmarked else {**row, "of_program": True} for row in rows]
 
 
+def setup_warning_rows(messages: Iterable[str]) -> list[dict[str, Any]]:
+    """Record a run's warnings about its setup. As in a single run, they are only reported."""
+    category = _category_name(UserWarning)
+    rows = [{"category": category, "message": text, "of_setup": True} for text in messages]
+    return rows[:_MAX_PER_SEED]
+
+
 def _category_name(category: type[Warning]) -> str:
     return f"{category.__module__}:{category.__name__}"
 
@@ -73,6 +80,8 @@ def reissue(recorded: Iterable[Mapping[str, Any]]) -> None:
     A warning without a location is issued from the user's code that started the seeds.
     """
     for one in recorded:
+        if one.get("of_setup"):  # it would fail the tests of those who treat warnings as errors
+            continue
         warning = _rebuild(one["category"], one["message"])
         if not (name := one.get("module")):
             warn_user(warning)

@@ -1,0 +1,70 @@
+"""Says what it means that a listed fault had no effect.
+
+A run then has not tested what it was meant to, and is inconclusive. But suppose that a user only
+makes the links of a demo faster, so that its partition comes after the last message. The user did
+not write that fault, and is not testing the bundled class, so the run holds with a caveat.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from splitbrain._runtime.text import join_first
+from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.process.class_under_test import under_test
+from splitbrain.scenarios.runs.caveats import Caveat
+from splitbrain.sim.faults.describe import describe
+from splitbrain.sim.faults.faults import Fault
+from splitbrain.sim.faults.usage import Usage
+
+
+def excused_faults(scenario: Scenario, idle: Sequence[Usage]) -> list[Usage]:
+    """Return those of the ``idle`` faults that a bundled class may do without."""
+    if not idle or any(under_test(cls).base is not cls for cls in scenario.kinds.classes):
+        return []
+    original = scenario.original
+    if original is None or not original.has_other_settings:
+        return []
+    return [usage for usage in idle if usage.fault in original.scenario.faults.faults]
+
+
+def idle_fault_caveat(excused: Sequence[Usage]) -> Caveat | None:
+    """Return the caveat of a run that holds although these faults had no effect."""
+    if not excused:
+        return None
+    return Caveat("fault-without-effect", f"with these settings, {_describe(excused)}")
+
+
+def describe_idle_faults(scenario: Scenario, idle: Sequence[Usage]) -> str:
+    """Say why a run whose checks hold is inconclusive, and what to do about it."""
+    excused = excused_faults(scenario, idle)
+    idle = [usage for usage in idle if usage not in excused]
+    each = "it" if len(idle) == 1 else "each"
+    remedy = f"change {each}, or give it `optional: true`"
+    if scenario.original is not None:  # the user has no file to change
+        indexes = [_entry_index(scenario, usage.fault) for usage in idle]
+        if None not in indexes:
+            overrides = " ".join(f"--set faults.{index}.optional=true" for index in indexes)
+            remedy = f"to accept that, pass `{overrides}`"
+    return f"the checks hold, but {_describe(idle)}; {remedy}"
+
+
+def _describe(idle: Sequence[Usage]) -> str:
+    faults = [describe(usage.fault) + usage.trigger_status_suffix for usage in idle]
+    which = "a fault" if len(idle) == 1 else f"{len(idle):,} faults"
+    return f"{which} had no effect: {join_first(faults, 2, '; ')}"
+
+
+def _entry_index(scenario: Scenario, fault: Fault) -> int | None:
+    """Return the place in ``faults`` of the entry that a fault came from, if that is certain."""
+    if fault.repeating_entry is not None:
+        return fault.repeating_entry
+    entries = [
+        one
+        for index, one in enumerate(scenario.faults)
+        if one.repeating_entry is None
+        or one.repeating_entry != scenario.faults.faults[index - 1].repeating_entry
+        or index == 0
+    ]
+    is_certain = len(entries) == len(scenario.raw.get("faults") or ()) and fault in entries
+    return entries.index(fault) if is_certain else None

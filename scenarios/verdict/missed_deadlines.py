@@ -1,0 +1,302 @@
+"""Makes sure that a deadline of ours convicts no class for the user's settings alone.
+
+Suppose that a user runs the heartbeat demo with a timeout of 6 s. The protocol is correct, but it
+misses the demo's bound of 5 s, which was written for 3 s. Such a violation stands if the bundled
+class meets the bound, or if the scenario misses it without the user's settings too, as it is then
+meant to. Otherwise we ask again with a much longer bound, and what meets that was only late.
+
+What misses the longer bound too, such as accuracy with a timeout below the interval, is a fact
+about the settings. A *demo* shows settings, so it reports that. A scenario that tests a class, with
+a search, a nemesis or ``checks: auto``, does so only if the bundled class meets the longer bound.
+
+A bound that the user wrote needs no control, and neither does a broken safety property.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from functools import cache, cached_property, partial
+
+from splitbrain.protocols.values import MINUTE
+from splitbrain.scenarios.checks import recovers, tolerance
+from splitbrain.scenarios.checks.check_names import CheckName
+from splitbrain.scenarios.checks.rerun_scope import scope_of
+from splitbrain.scenarios.checks.rounding import round_up
+from splitbrain.scenarios.checks.unknown_bounds import calm_from_us
+from splitbrain.scenarios.model import CheckSpec, Scenario, has_auto, split_entry
+from splitbrain.scenarios.process.class_under_test import under_test
+from splitbrain.scenarios.process.profiles import profile_of_kinds
+from splitbrain.scenarios.runs.caveats import Caveat
+from splitbrain.scenarios.runs.fitting_record import FAIR_BOUND, fitting_of
+from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.scenarios.verdict.conclusion import check_with
+from splitbrain.scenarios.verdict.control import (
+    MARGIN,
+    Finding,
+    completed,
+    run_control,
+    seeds_from,
+    without_control,
+)
+from splitbrain.scenarios.verdict.experiment import Outcome
+from splitbrain.scenarios.verdict.overdue_progress import OverdueProgress
+from splitbrain.scenarios.verdict.recovery_probe import RecoveryProbe, RelapseProbe
+from splitbrain.scenarios.verdict.simulator import Simulator
+from splitbrain.scenarios.verdict.transaction_probe import TransactionProbe
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.result import Ok, Result, Violated
+from splitbrain.sim.units import format_duration
+
+# The predicates of these checks must be true by a deadline, which for `finally` is the run's end.
+_PREDICATES_WITH_DEADLINE = ("finally", "eventually-always")
+_LONGEST = 16  # times the bound, and at least a minute
+_check = partial(check_with, (RecoveryProbe, RelapseProbe, TransactionProbe, OverdueProgress))
+
+
+@dataclass(frozen=True, slots=True)
+class Deadline:
+    """A result that is late, and the entry of ``checks`` that it came from, if there is one."""
+
+    name: str
+    result: Violated
+    spec: CheckSpec | None
+
+    @property
+    def check(self) -> str:
+        """The id of the check."""
+        return CheckName.parse(self.name).id
+
+    @property
+    def bound_us(self) -> int:
+        """Its time bound, or 0 if the check has none of its own."""
+        return 0 if self.spec is None else self.spec.parameters.get("bound_us") or 0
+
+    def __str__(self) -> str:
+        bound = f"the bound of {format_duration(self.bound_us)}"
+        return f"{bound if self.bound_us else 'the deadline'} for {self.name}"
+
+
+def in_doubt(run: RunResult) -> list[Deadline]:
+    """Return the deadlines that a run has missed, and that we chose without seeing its settings."""
+    late = [(name, result) for name, result in run.checks if _is_late(name, result)]
+    scenario = run.scenario
+    if not late or run.error is not None or scenario.kinds.has_programs:
+        return []
+    if scope_of(run.cluster).has_fair_deadlines:
+        return []
+    deadlines = [
+        Deadline(name, result, _spec_of(scenario, name))
+        for name, result in late
+        if isinstance(result, Violated)
+        and not (name == recovers.NAME and tolerance.has_control(scenario))  # it has had its own
+    ]
+    return [deadline for deadline in deadlines if _is_ours(scenario, deadline)]
+
+
+def _is_late(name: str, result: Result) -> bool:
+    """Return whether a result is a violation for which more time might have been enough."""
+    if not isinstance(result, Violated):
+        return False
+    is_liveness = result.obligation is not None and result.obligation.liveness
+    return is_liveness or CheckName.parse(name).id in _PREDICATES_WITH_DEADLINE
+
+
+def _spec_of(scenario: Scenario, name: str) -> CheckSpec | None:
+    check, subject = CheckName.parse(name)
+    specs = [spec for spec in scenario.checks if spec.id == check]
+    about_subject = [spec for spec in specs if subject and subject in spec.parameters.values()]
+    return next(iter(about_subject or specs), None)
+
+
+def _is_ours(scenario: Scenario, deadline: Deadline) -> bool:
+    if (fitting := fitting_of(scenario)) is not None:
+        return fitting.has_other_settings and deadline.check not in fitting.own_checks
+    if (original := scenario.original) is not None:
+        ours = _entries(original.scenario, deadline.check)
+        return original.has_other_settings and _entries(scenario, deadline.check) == ours
+    if profile_of_kinds(scenario.kinds) is None:
+        return False
+    if deadline.check == recovers.NAME:
+        return not deadline.bound_us
+    derived = () if scenario.completion is None else scenario.completion.derived_checks
+    return any(one.spec == deadline.spec for one in derived)
+
+
+def _entries(scenario: Scenario, check: str) -> list[object]:
+    entries = scenario.raw.get("checks")
+    listed = entries if isinstance(entries, list) else []
+    return [entry for entry in listed if split_entry(entry)[0] == check]
+
+
+def _tests_a_class(scenario: Scenario) -> bool:
+    written = {} if scenario.completion is None else scenario.completion.written
+    has_nemesis = scenario.nemesis is not None or scenario.from_auto_nemesis
+    return has_nemesis or has_auto(written.get("checks")) or fitting_of(scenario) is not None
+
+
+def examine(run: RunResult, deadlines: list[Deadline], simulator: Simulator) -> Outcome:
+    """Replace the results of the deadlines that are unfair, and say what was found."""
+    examination = _Examination(run, simulator)
+    decided = {deadline.name: examination.decide(deadline) for deadline in deadlines}
+    missed = [deadline.result for deadline in deadlines]
+    run.checks = [
+        (name, decided[name] if any(result is one for one in missed) else result)
+        for name, result in run.checks
+    ]
+    withdrawn = [one for one in deadlines if decided[one.name] is not one.result]
+    if not withdrawn:
+        return Outcome("the deadlines are fair", details=dict.fromkeys(decided, "fair"))
+    if any(deadline.name == recovers.NAME for deadline in withdrawn):
+        recovers.set_result(run, decided[recovers.NAME])
+    text = ". ".join(dict.fromkeys(decided[deadline.name].why for deadline in withdrawn))
+    has_held = any(isinstance(result, Ok) for result in decided.values())
+    return Outcome(text, caveat=Caveat("longer-bound", text) if has_held else None)
+
+
+class _Examination:
+    """The further runs for the deadlines of one run, which all have its faults."""
+
+    def __init__(self, run: RunResult, simulator: Simulator) -> None:
+        self._run = run
+        self._simulator = simulator
+        self._same = replace(run.scenario, faults=run.initial_plan, nemesis=None, metrics=())
+        tested = [under_test(cls) for cls in run.scenario.kinds.classes]
+        self._has_base = all(one.base is not None for one in tested)
+        self._has_control = any(one.is_changed for one in tested)
+        self._is_demo = not _tests_a_class(run.scenario)
+        self._missed_by_control: dict[int, set[str]] = {}
+        self._longer = cache(self._run_longer)
+
+    def decide(self, deadline: Deadline) -> Result:
+        """Return the result that a check gets in place of its violation, which may be that."""
+        control = self._control(deadline) if self._has_control else None
+        if control is not None and control.answer == "passes":
+            return deadline.result
+        if deadline.name in self._missed_by_original:
+            return deadline.result
+        unfair = self._withdrawn(deadline, control)
+        is_bundled = self._has_base and not self._has_control
+        if is_bundled and not self._is_demo:
+            return unfair
+
+        factor = self._longest_factor(deadline)
+        result = self._result_with(deadline, factor)
+        if isinstance(result, Violated):
+            if self._is_demo or control is None or not _is_late(deadline.name, result):
+                return deadline.result
+            if factor > 1:
+                control = self._control(deadline, factor, strictly=True)
+            return deadline.result if control.answer == "passes" else unfair
+        if not isinstance(result, Ok):
+            return replace(unfair, why=f"{unfair.why}; with a longer one, {result.why}")
+        return self._when_late(deadline, unfair, control) if self._is_demo else unfair
+
+    def _when_late(self, deadline: Deadline, unfair: Result, control: Finding | None) -> Result:
+        """Return the result of a demo that meets a longer bound, with the setting for that."""
+        factor = 2
+        while not isinstance(result := self._result_with(deadline, factor), Ok):
+            factor *= 2
+        why = f"{unfair.why}. The check holds with `{self._overrides(deadline, factor)}`"
+        if control is None:
+            is_as_quick = self._has_base
+        else:  # where the bundled class fails a bound, it needs more than that
+            if factor > MARGIN:
+                control = self._control(deadline, factor // MARGIN)
+            is_as_quick = control.answer == "fails"
+        return replace(result if is_as_quick else unfair, why=why)
+
+    def _withdrawn(self, deadline: Deadline, control: Finding | None) -> Result:
+        if control is not None and control.answer == "cannot-run":
+            return without_control(f"splitbrain chose {deadline}, and it was missed")
+        whose = "splitbrain's" if self._run.scenario.original is None else "the bundled scenario's"
+        if control is None:
+            why = f"with these settings, the run misses {deadline}"
+        else:
+            why = f"with these settings, the bundled class too misses {deadline}"
+        return Evidence().lacks(FAIR_BOUND, f"{why}, which is {whose} and not yours")
+
+    @cached_property
+    def _missed_by_original(self) -> set[str]:
+        """The results that are late in the bundled scenario as it is written."""
+        original = self._run.scenario.original
+        if original is None or original.scenario.mistake not in (None, self._same.mistake):
+            return set()
+        scenario = original.scenario
+        seeds = dict.fromkeys((scenario.seeds[0], self._run.seed))
+        runs = (self._simulate(scenario.for_seed(seed), seed) for seed in seeds)
+        return {name for run in runs for name in _late_names(run)}
+
+    def _control(self, deadline: Deadline, factor: int = 1, *, strictly: bool = False) -> Finding:
+        """Ask whether the bundled class misses no such deadline, or ``strictly`` meets each."""
+
+        def is_in_time(bundled: Scenario, seed: int) -> bool:
+            if factor > 1:
+                again = completed(self._simulate(bundled, seed))
+                result = dict(again.checks).get(deadline.name)
+                return isinstance(result, Ok) if strictly else not isinstance(result, Violated)
+            if seed not in self._missed_by_control:  # these runs serve all the deadlines
+                again = completed(self._simulate(bundled, seed))
+                self._missed_by_control[seed] = _late_names(again)
+            return deadline.name not in self._missed_by_control[seed]
+
+        scenario = self._same if factor == 1 else self._variant(deadline.name, factor)
+        return run_control(scenario, is_in_time, seeds_from(self._run.seed))
+
+    def _simulate(self, scenario: Scenario, seed: int, *, is_shown: bool = False) -> RunResult:
+        return self._simulator.run_variant(scenario, seed, check=_check, is_shown=is_shown)
+
+    # -- longer bounds --------------------------------------------------------------------
+
+    def _allowed_us(self, name: str) -> int:
+        """Return the time that a check allowed, or 0 if it cannot be given more."""
+        spec = _spec_of(self._same, name)
+        if spec is None:
+            return 0
+        bound_us: int = spec.parameters.get("bound_us") or 0
+        if bound_us or spec.id == recovers.NAME:  # its default is long already
+            return bound_us
+        return max(0, self._run.regular_end_us - calm_from_us(self._run, spec.id))
+
+    def _longest_factor(self, deadline: Deadline) -> int:
+        allowed_us = self._allowed_us(deadline.name)
+        if not allowed_us:
+            return 1
+        factor = _LONGEST
+        while factor * allowed_us < MINUTE:
+            factor *= 2
+        return factor
+
+    def _variant(self, name: str, factor: int) -> Scenario:
+        """Return the scenario with only one check, which has a multiple of its time."""
+        spec = _spec_of(self._same, name)
+        assert spec is not None
+        allowed_us = factor * self._allowed_us(name)
+        if spec.parameters.get("bound_us"):
+            spec = replace(spec, parameters={**spec.parameters, "bound_us": allowed_us})
+        duration_us = round_up(self._run.regular_end_us + allowed_us * 7 // 5, digits=2)
+        return replace(self._same, checks=(spec,), duration_us=duration_us, ends_early=False)
+
+    def _run_longer(self, name: str, factor: int) -> list[tuple[str, Result]]:
+        # Only a run that may be shown gets the caller's `prepare`, which can change the events.
+        is_shown = self._simulator.prepare is not None
+        return self._simulate(self._variant(name, factor), self._run.seed, is_shown=is_shown).checks
+
+    def _result_with(self, deadline: Deadline, factor: int) -> Result:
+        if factor == 1:
+            return deadline.result
+        results = self._longer(deadline.name, factor)
+        of_check = (one for name, one in results if CheckName.parse(name).id == deadline.check)
+        # A longer run may have fewer results, or only that of an exception.
+        return dict(results).get(deadline.name, next(of_check, deadline.result))
+
+    def _overrides(self, deadline: Deadline, factor: int) -> str:
+        duration = format_duration(self._variant(deadline.name, factor).duration_us)
+        if deadline.spec is None or not deadline.bound_us:
+            return f"--set duration={duration}"
+        index = self._same.checks.index(deadline.spec)
+        bound = format_duration(factor * deadline.bound_us)
+        return f"--set checks.{index}.bound={bound} --set duration={duration}"
+
+
+def _late_names(run: RunResult) -> set[str]:
+    return {name for name, result in run.checks if _is_late(name, result)}
