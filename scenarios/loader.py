@@ -63,9 +63,13 @@ from splitbrain.scenarios.searches.class_fitting import (
     fitted_data,
     is_auto_from_scratch,
     portable_file_for,
-    with_overrides_recorded,
 )
 from splitbrain.scenarios.searches.files import PORTABLE, file_in_release
+from splitbrain.scenarios.searches.own_checks import (
+    overridden_checks,
+    with_overrides_recorded,
+    with_own_checks,
+)
 from splitbrain.scenarios.searches.table import CORE_PORTABLE_FILES, SEARCHES, STORE_SEARCH
 from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.programs.command.keys import remembering_trust
@@ -164,8 +168,9 @@ def _original_of(raw: Mapping[str, Any]) -> Original | None:
     if original is None or original.name in groups()["lessons"] or is_search(original.name):
         return None
     # Another class is what is tested, and no setting that our file could be unfair to.
-    paths = (path.partition(".")[0] for path in differences_from(original, raw))
-    return Original(original, has_other_settings=any(path != "protocol" for path in paths))
+    differences = differences_from(original, raw).items()
+    settings = {path: value for path, value in differences if path.split(".")[0] != "protocol"}
+    return Original(original, settings)
 
 
 def expand_class(name: str, changes: Sequence[str] = ()) -> tuple[str, tuple[str, ...]]:
@@ -303,20 +308,32 @@ def scenario_of(
     if rereads_graph and isinstance(topology, str) and names_graph(topology):
         raw["topology"] = {"graph": topology}
     path = find(wanted)
-    return _warn_of_likely_mistakes(from_value(with_overrides(raw, changes), path))
+    return _warn_of_likely_mistakes(from_value(_overridden(raw, changes), path))
+
+
+def _overridden(raw: Mapping[str, Any], changes: Mapping[str, Any]) -> dict[str, Any]:
+    """Apply overrides. One that repeats an example's own bound makes that bound the user's."""
+    data = with_overrides(raw, changes)
+    checks = raw.get("checks")
+    listed = checks if isinstance(checks, list) else []
+    repeated = [entry for entry in overridden_checks(data, changes) if entry in listed]
+    if repeated and _original_of(data) is not None:
+        return with_own_checks(data, repeated)
+    return data
 
 
 def _with_more_changes(scenario: Scenario, changes: Mapping[str, Any]) -> Scenario:
     """Apply overrides to a loaded scenario. A search is built again, if they affect how."""
     origin = scenario.origin
     if origin is None or origin.raw != scenario.raw:
-        return from_value(with_overrides(scenario.written, changes), scenario.source)
+        return from_value(_overridden(scenario.written, changes), scenario.source)
     earlier = {path: value for path, value in origin.changes.items() if path not in changes}
     is_portable = follows_pilot(scenario.raw)
     if KEY in changes or is_portable or not origin.changes:
         return _load_search(origin.name, {**earlier, **changes}, is_portable)
-    data = with_overrides_recorded(with_overrides(scenario.written, changes), changes)
-    return _with_origin(from_value(data, scenario.source), origin.name, {**earlier, **changes})
+    all_changes = {**earlier, **changes}
+    data = with_overrides_recorded(with_overrides(scenario.written, changes), all_changes)
+    return _with_origin(from_value(data, scenario.source), origin.name, all_changes)
 
 
 def _load_search(name: str | Path, changes: Mapping[str, Any], prefers_portable: bool) -> Scenario:

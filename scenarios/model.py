@@ -147,10 +147,10 @@ class SearchOrigin(NamedTuple):
 
 
 class Original(NamedTuple):
-    """The bundled scenario that another one came from, and whether a setting was changed since."""
+    """The bundled scenario that another one came from, and the settings that differ, by path."""
 
     scenario: Scenario
-    has_other_settings: bool
+    other_settings: Mapping[str, Any]
 
 
 @dataclass(frozen=True, slots=True)

@@ -63,7 +63,7 @@ def check_delivery(run: RunResult, p: Parameters) -> Result | dict[str, Result]:
         )
         if isinstance(result, Violated):
             result = _with_publication(result, run, rumor)
-            if is_orphan and not is_bundled(run.scenario):
+            if is_orphan and not is_bundled(run.scenario) and not _is_added_by_control(run):
                 result = with_advice(result, _orphan_advice(source))
         results[rumor] = result
     unlearned = unlearned_publications(run, arrivals)
@@ -85,6 +85,12 @@ def check_delivery(run: RunResult, p: Parameters) -> Result | dict[str, Result]:
         return results
     (only_result,) = results.values()
     return only_result
+
+
+def _is_added_by_control(run: RunResult) -> bool:
+    """Return whether the search has no such check, whose options advice could name."""
+    fitting = fitting_of(run.scenario)
+    return fitting is not None and "k" in fitting.defaults
 
 
 def _orphan_advice(source: str) -> str:

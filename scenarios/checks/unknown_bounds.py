@@ -207,7 +207,7 @@ def _see_both(records: Sequence[PairRecord], run: RunResult, p: Parameters) -> R
 
 def bounds_of(check: str, parameters: Parameters, bound_us: int) -> dict[str, int]:
     """Return the time limits that a check with an unknown bound gets, if it is given this one."""
-    if "max_mistake_us" not in BUNDLED_CHECKS[check].parameters:
+    if check not in BUNDLED_CHECKS or "max_mistake_us" not in BUNDLED_CHECKS[check].parameters:
         return {"bound_us": bound_us}
     # A false suspicion is timed from the end of the bound, and both must fit into the run.
     mistake_us = max(parameters.get("max_mistake_us", 0), bound_us // _FINAL_SHARE)

@@ -40,7 +40,8 @@ class Fitting:
     Attributes:
         defaults: The parameters that keep the subclass's own default.
         time_factor: The factor by which the bounds and the duration were multiplied.
-        own_checks: The ids of the checks that the user has changed, whose bounds are not ours.
+        own_checks: The ids or names of the checks that the user has changed. Their bounds are not
+            ours.
         family: The family of a class written from scratch. It has no ``defaults`` and no factor.
         refused: The commands that such a store refuses without faults, and is not sent.
         unserved: Those that never succeed without faults, but are sent.

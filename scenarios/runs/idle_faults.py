@@ -23,7 +23,7 @@ def excused_faults(scenario: Scenario, idle: Sequence[Usage]) -> list[Usage]:
     if not idle or any(under_test(cls).base is not cls for cls in scenario.kinds.classes):
         return []
     original = scenario.original
-    if original is None or not original.has_other_settings:
+    if original is None or not original.other_settings:
         return []
     return [usage for usage in idle if usage.fault in original.scenario.faults.faults]
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 from contextlib import suppress
-from dataclasses import replace
 from typing import Any
 
 from splitbrain.scenarios.model import has_auto
@@ -12,14 +11,10 @@ from splitbrain.scenarios.process.class_under_test import ClassUnderTest, under_
 from splitbrain.scenarios.process.node_kinds import parse_kinds
 from splitbrain.scenarios.process.registry import resolve
 from splitbrain.scenarios.reading.overrides import with_overrides
-from splitbrain.scenarios.reading.setting_paths import Raw, check_id, resolve_path, with_values
+from splitbrain.scenarios.reading.setting_paths import Raw, with_values
 from splitbrain.scenarios.releases import release_in
-from splitbrain.scenarios.runs.fitting_record import FITTED, Fitting, parse_fitting
 from splitbrain.scenarios.searches.table import CORE_PORTABLE_FILES, OTHER_PORTABLE_FILES, SEARCHES
 from splitbrain.sim.validation import FieldError
-
-# Overrides of these keys leave the settings for which the bounds of a search were written.
-_NOT_SETTINGS = ("protocol", "mistake", "checks", "seeds", "release", "metrics", "name", "title")
 
 
 def fitted_data(raw: Raw, changes: Mapping[str, Any]) -> Raw:
@@ -31,33 +26,6 @@ def fitted_data(raw: Raw, changes: Mapping[str, Any]) -> Raw:
     from splitbrain.scenarios.fitting.fit import with_fitted_overrides  # it imports detectors
 
     return with_fitted_overrides(raw, tested, changes, is_core=SEARCHES[tested.family].is_core)
-
-
-def with_overrides_recorded(data: Raw, changes: Mapping[str, Any]) -> Raw:
-    """Record in ``fitted`` that overrides have changed a search's settings, or some of its checks.
-
-    The verdict needs that, to know whether a deadline is ours and whether it may be unfair.
-    """
-    if not release_in(data).controls_own_deadlines:
-        return data
-    paths = []
-    for written in changes:
-        with suppress(FieldError):  # a later override has replaced what this one changed
-            paths.append(resolve_path(data, written))
-    has_other_settings = any(path[0] not in _NOT_SETTINGS for path in paths)
-    record = Fitting()
-    with suppress(FieldError):  # there is none, or the loader reports it
-        record = parse_fitting(data.get(FITTED))
-    checks = data.get("checks")
-    if not (has_other_settings or record.has_other_settings):
-        return data
-    own_checks = [*record.own_checks]
-    if isinstance(checks, list):
-        for path in (path for path in paths if path[0] == "checks"):
-            changed = checks if len(path) == 1 else checks[int(path[1]) :][:1]
-            own_checks += (str(check_id(check)) for check in changed)
-    record = replace(record, has_other_settings=True, own_checks=tuple(dict.fromkeys(own_checks)))
-    return {**data, FITTED: record.to_value()}
 
 
 def _without_draws_of(raw: Raw, keys: Collection[str]) -> Raw:

@@ -14,6 +14,7 @@ A bound that the user wrote needs no control, and neither does a broken safety p
 
 from __future__ import annotations
 
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import cache, cached_property, partial
 
@@ -22,7 +23,7 @@ from splitbrain.scenarios.checks import recovers, tolerance
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.rerun_scope import scope_of
 from splitbrain.scenarios.checks.rounding import round_up
-from splitbrain.scenarios.checks.unknown_bounds import calm_from_us
+from splitbrain.scenarios.checks.unknown_bounds import bounds_of, calm_from_us
 from splitbrain.scenarios.model import CheckSpec, Scenario, has_auto, split_entry
 from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.process.profiles import profile_of_kinds
@@ -45,11 +46,17 @@ from splitbrain.scenarios.verdict.simulator import Simulator
 from splitbrain.scenarios.verdict.transaction_probe import TransactionProbe
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Ok, Result, Violated
-from splitbrain.sim.units import format_duration
+from splitbrain.sim.units import format_duration, parse_duration
+from splitbrain.sim.validation import FieldError
 
 # The predicates of these checks must be true by a deadline, which for `finally` is the run's end.
 _PREDICATES_WITH_DEADLINE = ("finally", "eventually-always")
-_LONGEST = 16  # times the bound, and at least a minute
+_WAIT_UNTIL_END = ("finally", "converged", recovers.NAME)
+# The longer bound is a multiple of the missed one. It is doubled until it lasts for a minute, and
+# for several of the longest timer that the user has set.
+_LONGEST = 16
+_TIMERS = 8
+_MAX_FACTOR = 4096
 _check = partial(check_with, (RecoveryProbe, RelapseProbe, TransactionProbe, OverdueProgress))
 
 
@@ -109,11 +116,16 @@ def _spec_of(scenario: Scenario, name: str) -> CheckSpec | None:
 
 
 def _is_ours(scenario: Scenario, deadline: Deadline) -> bool:
-    if (fitting := fitting_of(scenario)) is not None:
-        return fitting.has_other_settings and deadline.check not in fitting.own_checks
+    fitting = fitting_of(scenario)
+    if fitting is not None and {deadline.check, deadline.name} & {*fitting.own_checks}:
+        return False
     if (original := scenario.original) is not None:
+        if not (deadline.bound_us or deadline.check in _WAIT_UNTIL_END):
+            return False  # it may be a rate, such as goodput, which a longer run would dilute
         ours = _entries(original.scenario, deadline.check)
-        return original.has_other_settings and _entries(scenario, deadline.check) == ours
+        return bool(original.other_settings) and _entries(scenario, deadline.check) == ours
+    if fitting is not None:
+        return fitting.has_other_settings
     if profile_of_kinds(scenario.kinds) is None:
         return False
     if deadline.check == recovers.NAME:
@@ -131,7 +143,8 @@ def _entries(scenario: Scenario, check: str) -> list[object]:
 def _tests_a_class(scenario: Scenario) -> bool:
     written = {} if scenario.completion is None else scenario.completion.written
     has_nemesis = scenario.nemesis is not None or scenario.from_auto_nemesis
-    return has_nemesis or has_auto(written.get("checks")) or fitting_of(scenario) is not None
+    is_search = fitting_of(scenario) is not None and scenario.original is None
+    return has_nemesis or has_auto(written.get("checks")) or is_search
 
 
 def examine(run: RunResult, deadlines: list[Deadline], simulator: Simulator) -> Outcome:
@@ -262,7 +275,8 @@ class _Examination:
         if not allowed_us:
             return 1
         factor = _LONGEST
-        while factor * allowed_us < MINUTE:
+        least_us = max(MINUTE, _TIMERS * _longest_new_timer_us(self._run.scenario))
+        while factor * allowed_us < least_us and factor < _MAX_FACTOR:
             factor *= 2
         return factor
 
@@ -272,7 +286,13 @@ class _Examination:
         assert spec is not None
         allowed_us = factor * self._allowed_us(name)
         if spec.parameters.get("bound_us"):
-            spec = replace(spec, parameters={**spec.parameters, "bound_us": allowed_us})
+            bounds_us = {"bound_us": allowed_us}
+            # A search must tell a detector that errs briefly under loss from one that stays wrong.
+            if not self._is_demo:
+                bounds_us = bounds_of(spec.id, spec.parameters, allowed_us)
+                if trust_us := spec.parameters.get("trust_us"):
+                    bounds_us["trust_us"] = factor * trust_us
+            spec = replace(spec, parameters={**spec.parameters, **bounds_us})
         duration_us = round_up(self._run.regular_end_us + allowed_us * 7 // 5, digits=2)
         return replace(self._same, checks=(spec,), duration_us=duration_us, ends_early=False)
 
@@ -296,6 +316,17 @@ class _Examination:
         index = self._same.checks.index(deadline.spec)
         bound = format_duration(factor * deadline.bound_us)
         return f"--set checks.{index}.bound={bound} --set duration={duration}"
+
+
+def _longest_new_timer_us(scenario: Scenario) -> int:
+    """Return the longest duration that an override has given a bundled scenario's parameters."""
+    original = scenario.original
+    durations_us = [0]
+    for path, value in ({} if original is None else original.other_settings).items():
+        if path.startswith("parameters.") and isinstance(value, str):
+            with suppress(FieldError):  # it is a name
+                durations_us.append(parse_duration(value))
+    return max(durations_us)
 
 
 def _late_names(run: RunResult) -> set[str]:

@@ -98,6 +98,10 @@ def _examine(run: RunResult, unmet: Unmet, simulator: Simulator) -> Outcome:
     if "violated" not in verdicts:
         return Outcome(f"a run of {duration} cannot decide it either")
     if is_bundled:
+        # The user would run it without a bound, and it may be seen to hold after ours has expired.
+        unbounded = simulator.run_variant(replace(longer, checks=(spec,)), run.seed, check=_check)
+        if not unbounded.unmet:
+            return Outcome(f"it is met with `duration: {duration}`")
         remedy = remedy_for_topology(run, spec.id)
         return Outcome(f"a run of {duration} does not meet it either; {remedy}")
     seeds = seeds_from(run.seed)

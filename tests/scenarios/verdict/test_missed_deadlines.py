@@ -36,6 +36,7 @@ def with_advised_overrides(name, overrides, advice):
     ("demo", "override", "subclass"),
     [
         ("heartbeat", "timeout=6s", SameHeartbeat),
+        ("heartbeat", "timeout=90s", SameHeartbeat),
         ("gossip", "period=5s", SameGossip),
         ("2pc", "inquire=2s", SameCommit),
     ],
@@ -54,6 +55,8 @@ def test_demo_that_is_only_late_holds_and_gives_a_bound_that_works(demo, overrid
         ("heartbeat", ["timeout=500ms"]),  # no bound cures it
         ("gossip", ["k=1"]),
         ("heartbeat", ["timeout=8s", "checks.0.bound=6s"]),  # the user's own bound
+        ("heartbeat", ["timeout=6s", "checks.0.bound=5s"]),  # even if it repeats ours
+        ("fuzz-phi-accrual", ["link.loss=5%", "mistake=never-trusts-again"]),
         ("beyond-raft-three-crashes", ["link.latency=2ms"]),  # meant to fail
         ("heartbeat", ["timeout=6s", "mistake=never-trusts-again"]),
     ],
@@ -83,6 +86,26 @@ def test_subclass_that_is_late_where_the_bundled_class_is_not_is_violated():
 def test_search_convicts_no_correct_class_after_an_override_of_the_links(overrides):
     result = run("fuzz-phi-accrual", 48, link__loss="30%", **overrides)
     assert result.verdict.verdict == "unknown" and "not yours" in result.verdict.why
+
+
+def test_bound_stays_the_users_when_a_later_override_changes_a_setting():
+    scenario = sb.load("fuzz-phi-accrual", checks__0__bound="100ms")
+    assert run(scenario, link__loss="1%").verdict.verdict == "violated"
+
+
+@pytest.mark.filterwarnings("ignore:eta of the detector")
+def test_bound_that_the_user_wrote_for_one_detector_leaves_the_others_ours():
+    overrides = {"parameters.interval": "10s", "checks.0.bound": "3s"}
+    checks = dict(run("fuzz-heartbeat", **overrides).checks)
+    assert [name for name in checks if checks[name] == "violated"] == ["timely-detection[fixed]"]
+
+
+def test_longer_duration_that_a_report_names_gives_the_verdict_that_it_says():
+    faults = [{"at": "100s", "clock_step": "n1", "by": "5m"}, {"at": "120s", "crash": "n3"}]
+    scenario = {"protocol": "phi-accrual", "nodes": 3, "faults": faults, "checks": "auto"}
+    why = run(scenario, interval="5s").verdict.why
+    (duration,) = re.findall(r"it is met with `duration: (\w+)`", why)
+    assert run(scenario, interval="5s", duration=duration).passed
 
 
 def test_fault_that_an_override_made_idle_limits_the_pass_of_the_bundled_class():
