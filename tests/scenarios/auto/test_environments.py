@@ -123,7 +123,7 @@ def test_environment_is_not_taken_for_an_override():
     assert [changed_settings(one.raw) for one in raft_seeds()] == [{}] * len(SEEDS)
 
 
-@pytest.mark.parametrize("name", ["fuzz-raft", "fuzz-2pc", "fuzz-heartbeat", "fuzz-gossip"])
+@pytest.mark.parametrize("name", ["fuzz-raft", "fuzz-2pc", "fuzz-phi-accrual", "fuzz-gossip"])
 def test_other_seeds_draw_what_they_drew_in_1_1(name):
     current, former = sb.load(name), sb.load(name, release="1.1")
     for seed in (1, 3, 5, 7, 8, 23):
