@@ -431,7 +431,7 @@ draw:
         traffic.machine: kv
         traffic.keys: 1
         traffic.mix: {get: 60%, put: 40%}
-        traffic.think: 1ms..60ms
+        traffic.think: 1ms..10ms  # an old reply does harm only while a read is waiting
         parameters.max_batch: 256  # slow replication could not keep up with these clients
         parameters.fast_backup: true
         faults+:
