@@ -41,7 +41,8 @@ def describe_idle_faults(scenario: Scenario, idle: Sequence[Usage]) -> str:
     idle = [usage for usage in idle if usage not in excused]
     each = "it" if len(idle) == 1 else "each"
     remedy = f"change {each}, or give it `optional: true`"
-    if scenario.original is not None:  # the user has no file to change
+    ours = () if scenario.original is None else scenario.original.scenario.faults.faults
+    if all(usage.fault in ours for usage in idle):  # the user may have no file to change
         indexes = [_entry_index(scenario, usage.fault) for usage in idle]
         if None not in indexes:
             overrides = " ".join(f"--set faults.{index}.optional=true" for index in indexes)

@@ -119,8 +119,11 @@ def _is_ours(scenario: Scenario, deadline: Deadline) -> bool:
     fitting = fitting_of(scenario)
     if fitting is not None and {deadline.check, deadline.name} & {*fitting.own_checks}:
         return False
+    if fitting is not None and fitting.defaults:
+        return True
     if (original := scenario.original) is not None:
-        if not (deadline.bound_us or deadline.check in _WAIT_UNTIL_END):
+        is_deadline = deadline.bound_us or deadline.check in _WAIT_UNTIL_END
+        if not (is_deadline or _tests_a_class(scenario)):
             return False  # it may be a rate, such as goodput, which a longer run would dilute
         ours = _entries(original.scenario, deadline.check)
         return bool(original.other_settings) and _entries(scenario, deadline.check) == ours
@@ -143,7 +146,8 @@ def _entries(scenario: Scenario, check: str) -> list[object]:
 def _tests_a_class(scenario: Scenario) -> bool:
     written = {} if scenario.completion is None else scenario.completion.written
     has_nemesis = scenario.nemesis is not None or scenario.from_auto_nemesis
-    is_search = fitting_of(scenario) is not None and scenario.original is None
+    fitting = fitting_of(scenario)
+    is_search = fitting is not None and bool(fitting.defaults or scenario.original is None)
     return has_nemesis or has_auto(written.get("checks")) or is_search
 
 
