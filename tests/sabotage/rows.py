@@ -159,7 +159,7 @@ _LEADER_DIES_IN_POWER_CUT = Scenario(
     is_bundled=False,
 )
 # Outside the core, a row is the protocol's search, with more seeds than usual if it is listed here.
-_SEEDS = {"anti-entropy": 20, "pbft": 12, "ben-or": 40, "swim": 12, "lifeguard": 13}
+_SEEDS = {"anti-entropy": 20, "pbft": 12, "ben-or": 40, "swim": 17, "lifeguard": 20}
 # The scenarios that are tried after the search.
 _FURTHER_SCENARIOS = {
     "multi-paxos": [_LEADER_DIES_IN_POWER_CUT],
