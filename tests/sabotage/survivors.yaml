@@ -113,10 +113,7 @@ blind:
       Harm needs a restart at a point of a round that these seeds miss.
   omega:
     forget generation: A restarted node stays suspected for a while, which the bound allows.
-  swim:
-    forget gone: In these seeds, the default is what the node's last call has asked for.
   lifeguard:
-    forget gone: In these seeds, the default is what the node's last call has asked for.
     ignore PingRequest, ignore Nack, skip AnswerDue, skip NackDue: >-
       They prevent false suspicions, which are refuted in time in these seeds.
   flooding: &numbered
