@@ -126,7 +126,7 @@ class Timers(NamedTuple):
 
 
 class _Flaw(NamedTuple):
-    """Why elections fail, and the shortest election timeout of a range with which they do not."""
+    """Why elections time out, and the lower end of an election timeout that would work."""
 
     why: str
     cure_us: int

@@ -47,5 +47,5 @@ class BoundControl(Experiment):
         return rumor_reach.examine(run, simulator)
 
     def skip(self, why: str) -> Outcome:
-        """Let the missed deadlines stand, and leave the unmet guarantees out."""
+        """Keep each violation as it is, and report the unmet guarantees as not checked."""
         return Outcome(why, "skipped", self.left_out.caveat)

@@ -201,7 +201,8 @@ class EnvironmentFaults:
 
     def _message_types(self) -> tuple[list[str], list[str]]:
         """Return the types that the nodes are likely to exchange, and all that they handle."""
-        usual, handled = set[str](), set[str]()
+        usual: set[str] = set()
+        handled: set[str] = set()
         for cls in self.scenario.kinds.classes:
             for message in spec_of(cls).handlers.keys() - {Request}:
                 handled.add(message.__name__)

@@ -38,7 +38,8 @@ _CONVINCING_SEEDS = 2  # in one, the code may run only because the timing has sh
 
 def ruled_out_notes(scenario: Scenario, seeds: Sequence[int], reached: MethodCoverage) -> list[str]:
     """Name the class's defaults without which code runs that no seed has ``reached``."""
-    fitting, original = fitting_of(scenario), bundled_original(scenario.raw)
+    fitting = fitting_of(scenario)
+    original = bundled_original(scenario.raw)
     if fitting is None or original is None or scenario.kinds.named or not reached.has_gaps:
         return []
     tested = under_test(scenario.kinds.classes[0])

@@ -129,6 +129,7 @@ def _count_statements(function: FunctionType) -> int:
 
 def _count_changed(method: Method, base: type) -> int:
     original = function_of(inspect.getattr_static(base, method.name, None))
-    copied = {one.normalized for one in statements_by_line(original).values()} if original else ()
+    inherited = statements_by_line(original).values() if original else ()
+    copied = {one.normalized for one in inherited}
     own = statements_by_line(method.function).values()
     return len({one.line for one in own if one.normalized not in copied})

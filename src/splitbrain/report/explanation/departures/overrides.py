@@ -38,7 +38,8 @@ class Subclass:
         self.cls = cls
         self.base = base
         self.is_base_bundled = parent is None
-        own, inherited = spec_of(cls), spec_of(base)
+        own = spec_of(cls)
+        inherited = spec_of(base)
         self.own_events = {*own.handlers, *own.timers} - {*inherited.handlers, *inherited.timers}
         self.methods = list(self._find_methods())
         self.overrides = [method for method in self.methods if self._is_override(method)]
