@@ -40,6 +40,15 @@ def test_progress_shows_rate_and_time_left(
     assert "0:48 left" in limited.line(now[0])
 
 
+def test_progress_counts_a_seed_once_however_often_it_fails(
+    campaign: Campaign, tmp_path: Path
+) -> None:
+    row = campaign.job()(FIRST_BAD)
+    with Folder(tmp_path / "out", campaign) as folder:
+        folder.keep({**row, "failures": 7 * row["failures"]})
+        assert Progress("tiny", 10, folder).line(0).endswith("1 failed (1 converged)")
+
+
 def test_progress_leaves_out_the_seeds_of_an_earlier_phase(
     campaign: Campaign, tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch
 ) -> None:

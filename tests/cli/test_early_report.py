@@ -2,6 +2,7 @@
 
 import json
 import signal
+import sys
 from pathlib import Path
 
 import pytest
@@ -102,13 +103,45 @@ def test_ctrl_c_during_the_explanation_keeps_the_failing_seed(fuzz, monkeypatch)
     assert failure["why"] in " ".join(done.stdout.split())
 
 
-def test_a_closed_pipe_does_not_end_the_campaign(fuzz, monkeypatch):
-    def refuse(lines):
-        raise BrokenPipeError
+def test_the_reason_is_printed_before_the_reruns(fuzz, monkeypatch):
+    printed = []
+    monkeypatch.setattr("splitbrain.cli.early_report.print_report", printed.extend)
+    monkeypatch.setattr(Folder, "explain", lambda *arguments: signal.raise_signal(signal.SIGINT))
+    fuzz("--seeds", SEEDS, "--until-failure", "--out", "out")
+    (failure,) = json.loads(Path("out/summary.json").read_bytes())["failures"]
+    heading, reason, *_ = printed
+    assert heading == HEADING and reason.strip() and reason.strip() in failure["why"]
 
-    monkeypatch.setattr("splitbrain.cli.early_report.print_report", refuse)
-    fuzz("--seeds", SEEDS, "--out", "out")
-    assert json.loads(Path("out/summary.json").read_bytes())["seeds"]["done"] == 6
+
+@pytest.mark.parametrize("work", ["finish", "explain", "add_needs"])
+def test_sigterm_after_the_last_seed_prints_the_report(fuzz, monkeypatch, work):
+    original = getattr(Folder, work)
+
+    def terminate_once(*arguments):
+        monkeypatch.setattr(Folder, work, original)
+        handler = signal.getsignal(signal.SIGTERM)
+        assert callable(handler), "SIGTERM would kill the process"
+        handler(signal.SIGTERM, None)
+
+    monkeypatch.setattr(Folder, work, terminate_once)
+    done = fuzz("--seeds", SEEDS, "--until-failure", "--out", "out")
+    assert done.exit_code == 130 and "VIOLATED" in done.stdout and REPEAT in done.stdout
+    assert json.loads(Path("out/summary.json").read_bytes())["seeds"]["done"] == 3
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform == "win32", reason="only a write notices a closed pipe there")
+def test_a_closed_pipe_ends_the_campaign_and_stores_its_folder(tiny, start):
+    endless = f"{FIRST_BAD}..9000000"
+    options = ("--seeds", endless, "--workers", "1", "--quiet", "--out", "out")
+    with start("fuzz", "tiny.yaml", *options) as process:
+        assert any(REPEAT in line for line in process.stdout)  # the last line for a long time
+        process.stdout.close()
+        try:
+            assert process.wait(timeout=60) == 141
+        finally:
+            process.kill()
+    assert json.loads(Path("out/summary.json").read_bytes())["verdict"] == "violated"
 
 
 def test_the_status_line_of_a_terminal_is_erased(capsys, monkeypatch):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from pathlib import Path
 
 from splitbrain._api.campaigns import CampaignResult
 from splitbrain._api.errors import ArgumentError
@@ -20,7 +21,7 @@ def explain(
 
     Explaining repeats the run once, to find the line that acted in each step, and up to 25 times
     with fewer faults, to find those that the failure needs. A run that has no trace is first
-    repeated with tracing on. Explaining a folder runs none of your code.
+    repeated with tracing on. Explaining a run's folder runs none of your code.
 
     What a repetition prints is discarded, but other side effects of your code, such as logging or
     writing a real file, happen again. A run that hung or delivered more than a million messages is
@@ -28,7 +29,8 @@ def explain(
 
     Args:
         run: A run, the result of `campaign` or `shrink`, or the folder of any of these. For a
-            campaign's folder, the shrunk failure is explained if the folder contains one.
+            campaign's folder, the shrunk failure is explained if the folder contains one. A kind
+            that ``splitbrain fuzz`` did not print is rerun, if the code is unchanged.
         kind: Which kind of failure to explain. For a campaign, the default is the most frequent
             kind. For a run, it is the earliest failure; a run's folder stores no other explanation.
 
@@ -50,7 +52,7 @@ def explain(
     if isinstance(run, RunResult):
         _check_kind(kind, [name for name, _ in failures(run)])
         return explanation.explain(run, kind)
-    by_kind = _explanations_by_kind(run)
+    by_kind = _explanations_by_kind(run, kind)
     _check_kind(kind, [*by_kind])
     wanted = [name for name in by_kind if kind in (None, name)]
     found = next((by_kind[name] for name in wanted if by_kind[name]), None)
@@ -67,7 +69,7 @@ def _check_kind(kind: str | None, kinds: list[str]) -> None:
         raise ArgumentError(f"kind: expected one of {', '.join(map(repr, kinds))}, got {kind!r}")
 
 
-def _explanations_by_kind(source: object) -> dict[str, Explanation | None]:
+def _explanations_by_kind(source: object, kind: str | None) -> dict[str, Explanation | None]:
     if isinstance(source, ShrinkResult):
         return {source.kind: source.explanation}
     if isinstance(source, CampaignResult):
@@ -77,9 +79,12 @@ def _explanations_by_kind(source: object) -> dict[str, Explanation | None]:
             "run: expected a RunResult, a CampaignResult, a ShrinkResult or a folder, "
             f"got {type(source).__name__}"
         )
+    from splitbrain._api.skipped_reruns import complete_explanations
     from splitbrain.views.artifacts.stored_explanation import load_explanation, load_failures
 
     if (kinds := load_failures(os.fspath(source))) is not None:
-        return {one.kind: one.explanation for one in kinds}
+        wanted = [one for one in kinds if one.explanation and kind in (None, one.kind)][:1]
+        completed = complete_explanations(Path(source), wanted)
+        return {one.kind: one.explanation for one in (*kinds, *completed)}
     found = load_explanation(os.fspath(source))
     return {} if found is None else {found.kind: found}

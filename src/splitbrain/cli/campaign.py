@@ -23,7 +23,13 @@ from splitbrain.cli.error_handling import INTERRUPTED, worst_exit_code
 from splitbrain.cli.name_notices import fixed_faults_notice, note_implied_size
 from splitbrain.cli.options import out_option, time_option
 from splitbrain.cli.seed_options import given_seed_option, seeds_option
-from splitbrain.cli.seed_runner import pool_of, run_seeds, seed_time_option, workers_option
+from splitbrain.cli.seed_runner import (
+    pool_of,
+    run_seeds,
+    seed_time_option,
+    sigterm_as_interrupt,
+    workers_option,
+)
 
 _TRACED_SEEDS = 20  # a run of real servers takes seconds
 
@@ -139,17 +145,18 @@ def command(
     failure, if that is another. With --verbose, it explains up to three kinds, and adds the
     metrics, the coverage and what was assumed.
 
-    In the campaign's folder, seeds.jsonl has one line per seed and summary.json the totals. Ctrl-C
-    keeps the completed seeds, and --resume continues.
+    In the campaign's folder, seeds.jsonl has one line per seed and summary.json the totals. Ctrl-C,
+    SIGTERM and a closed pipe keep the completed seeds, and --resume continues.
 
     Exits with 0 if all checks hold for all seeds, 1 if one is violated, 4 if one is inconclusive
     or the nemesis never took effect, 3 if a run raised an error.
     """
     from splitbrain._api.campaign_steps import open_campaign
+    from splitbrain._runtime.watchdog import deferred_interrupt
     from splitbrain.cli.early_report import EarlyReport
     from splitbrain.report.assumptions import campaign_assumption_lines
     from splitbrain.report.campaign import report
-    from splitbrain.report.campaign_brief import brief_report
+    from splitbrain.report.campaign_brief import brief_report, most_frequent
     from splitbrain.report.client_links import client_links
     from splitbrain.scenarios.process.command_executables import has_traced_commands
     from splitbrain.search.campaign.campaign import Stop, plan_campaign
@@ -159,6 +166,7 @@ def command(
         ctx.fail("--until-failure means --stop-after 1; give only one of them")
     if new is not None and (option := given_seed_option(ctx)):
         ctx.fail(f"--new chooses the seeds; leave out {option}")
+    ctx.with_resource(sigterm_as_interrupt())
     campaign = plan_campaign(scenario, changes, metrics=not no_metrics, seed_s=seed_us / 1e6)
     has_limit = given_seed_option(ctx) or new or time_s or until_failure or stop_after
     if not has_limit and has_traced_commands(campaign.scenario.raw):
@@ -192,24 +200,34 @@ def command(
     # A failure that ends the campaign is explained once the workers have stopped.
     if is_reported_early and stop.failures != 1:
         more["on_progress"] = early.update
-    ended = run_seeds(campaign, chosen, folder, pool, stop=stop, quiet=is_silent, **more)
-    summary = folder.finish()
-    if ended:
-        try:
+    summary: dict[str, Any] = {}
+    try:
+        ended = run_seeds(campaign, chosen, folder, pool, stop=stop, quiet=is_silent, **more)
+        summary = folder.finish()
+        if ended:
             if is_reported_early and not verbose:  # the full report has its own explanations
                 early.finish()
             folder.add_control(summary)
             folder.add_invariant_notes(summary)
-            folder.add_explanations(summary, more["seed_s"])
+            printed = None
+            if summary["failures"] and not (verbose or as_json):
+                printed = most_frequent(summary["failures"], early.kind)["kind"]
+            folder.add_explanations(summary, more["seed_s"], printed)
             folder.add_needs(summary, more["seed_s"])
-        except KeyboardInterrupt:
-            note("\ninterrupted; the seeds are stored, but the report lacks what reruns would add")
-            ended = False
-    assumptions = campaign_assumption_lines(campaign.scenario, summary, is_brief=not verbose)
-    notes = [*client_links(campaign.scenario), *assumptions]
-    brief = brief_report(summary, path, notes, metrics=not no_metrics, explained=early.kind)
-    lines = report(summary, path, notes) if verbose else brief
-    completion = campaign.scenario.completion
-    assumed = completion.to_json() if completion else {}
-    print_result(as_json, {**summary, **assumed, "folder": str(path)}, lines)
+    except KeyboardInterrupt:
+        ended = False
+        note("\ninterrupted; the seeds are stored, but the report lacks what reruns would add")
+        summary = summary or folder.finish()
+    except BrokenPipeError:
+        if not summary:
+            folder.finish()
+        raise
+    with deferred_interrupt():  # the report is only a moment away
+        assumptions = campaign_assumption_lines(campaign.scenario, summary, is_brief=not verbose)
+        notes = [*client_links(campaign.scenario), *assumptions]
+        brief = brief_report(summary, path, notes, metrics=not no_metrics, explained=early.kind)
+        lines = report(summary, path, notes) if verbose else brief
+        completion = campaign.scenario.completion
+        assumed = completion.to_json() if completion else {}
+        print_result(as_json, {**summary, **assumed, "folder": str(path)}, lines)
     ctx.exit(worst_exit_code([summary["verdict"]]) if ended else INTERRUPTED)

@@ -58,11 +58,10 @@ class EarlyReport:
         self._print([*first_failure_lines(failure), *ending])
 
     def _print(self, lines: Iterable[str]) -> None:
-        # A reader such as `head` may have left, but the campaign's folder is still wanted.
-        with suppress(BrokenPipeError):
-            if self._as_json:
+        if self._as_json:
+            with suppress(BrokenPipeError):  # the JSON on stdout is still wanted
                 note("\n".join(lines))
-                return
-            if not self._quiet:
-                clear_status()
-            print_report(lines)
+            return
+        if not self._quiet:
+            clear_status()
+        print_report(lines)

@@ -35,9 +35,11 @@ def command(run: Path, mermaid: bool, as_json: bool) -> None:
     """Explain a failure: the property that broke, and the events that broke it.
 
     RUN is the folder of a failing run or campaign, or the output folder of `splitbrain shrink`.
-    Nothing is rerun, and none of your code is imported.
+    For a run, nothing is rerun, and none of your code is imported.
 
-    For a campaign, each kind of failure is explained, in its shrunk form if there is one.
+    For a campaign, each kind of failure is explained, in its shrunk form if there is one. The kinds
+    that `fuzz` did not print are rerun once to find their causes, if your code is unchanged. That
+    imports it as `splitbrain shrink` does, and never from the campaign's folder.
 
     Exits with 0 if the run was explained, with 2 if it did not fail.
     """
@@ -50,6 +52,10 @@ def command(run: Path, mermaid: bool, as_json: bool) -> None:
         why = load_explanation(run)
         warn_if_truncated(run)
     else:
+        if any(one.lacks_reruns for one in kinds):
+            from splitbrain._api.skipped_reruns import complete_explanations
+
+            kinds = complete_explanations(run, kinds, note)
         why = next((one.explanation for one in kinds if one.explanation), None)
     if why is None:
         hint = f"this {'run' if kinds is None else 'campaign'} violated no check"
@@ -59,7 +65,12 @@ def command(run: Path, mermaid: bool, as_json: bool) -> None:
         print_result(as_json, data, _lines(why, mermaid))
         return
     data["failures"] = [
-        one._asdict() | {"explanation": one.explanation and one.explanation.to_json()}
+        {
+            "kind": one.kind,
+            "explanation": one.explanation and one.explanation.to_json(),
+            "seed": one.seed,
+            "folder": one.folder,
+        }
         for one in kinds
     ]
     print_result(as_json, data, [*_lines_of_each(kinds, mermaid)][1:])
@@ -70,7 +81,7 @@ def _lines(why: Explanation, mermaid: bool) -> Iterable[str]:
 
 
 def _lines_of_each(kinds: list[StoredFailure], mermaid: bool) -> Iterator[str]:
-    for kind, why, seed, folder in kinds:
+    for kind, why, seed, folder, _ in kinds:
         heading = one_line(f"{kind}, {f'shrunk in {folder}' if folder else f'seed {seed}'}")
         if why is None:
             note(f"not explained: {heading}; run that seed alone")

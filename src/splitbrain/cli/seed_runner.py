@@ -6,11 +6,13 @@ import signal
 import threading
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
+from types import FrameType
 from typing import TYPE_CHECKING, Any
 
 import click
 
 from splitbrain._runtime.text import pluralize
+from splitbrain.cli.closed_terminal import raise_if_pipe_is_closed
 from splitbrain.cli.common import duration, note
 from splitbrain.cli.options import parse_workers, worker_count_option
 
@@ -58,7 +60,8 @@ def run_seeds(
     """Run a campaign's seeds, and return False if interrupted.
 
     If ``advises`` is true and the campaign stops early, print how to resume it. ``on_progress``
-    is called after each seed, and periodically in between.
+    is called after each seed, and periodically in between. A closed pipe ends the campaign with
+    BrokenPipeError.
     """
     from splitbrain._api.campaign_steps import run_on_pool
     from splitbrain.cli.campaign_progress import Progress
@@ -76,12 +79,13 @@ def run_seeds(
     )
 
     def update(row: dict[str, Any] | None) -> None:
+        raise_if_pipe_is_closed()
         on_progress()
         progress.update(row)
 
     ended = complete = False
     try:
-        with _sigterm_as_interrupt():
+        with sigterm_as_interrupt():
             complete = run_on_pool(
                 campaign, seeds, folder, pool, stop=stop, progress=update, **more
             )
@@ -112,12 +116,18 @@ def _stop_reason(stop: Stop, folder: Folder) -> str:
 
 
 @contextmanager
-def _sigterm_as_interrupt() -> Iterator[None]:
+def sigterm_as_interrupt() -> Iterator[None]:
     """Treat SIGTERM like Ctrl-C, so that completed seeds are saved."""
     if threading.current_thread() is not threading.main_thread():
         yield
         return
-    before = signal.signal(signal.SIGTERM, signal.default_int_handler)
+
+    def interrupt(number: int, frame: FrameType | None) -> None:
+        # Whatever postpones Ctrl-C must postpone this too. A background job ignores Ctrl-C.
+        handler = signal.getsignal(signal.SIGINT)
+        (handler if callable(handler) else signal.default_int_handler)(number, frame)
+
+    before = signal.signal(signal.SIGTERM, interrupt)
     try:
         yield
     finally:

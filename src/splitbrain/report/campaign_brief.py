@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -68,7 +69,7 @@ def brief_report(
     separator = [] if summary["verdict"] == "ok" else [""]  # a pass is too short for paragraphs
     yield from separator
     if failures := summary["failures"]:
-        main_failure = _most_frequent(failures, explained)
+        main_failure = most_frequent(failures, explained)
         if main_failure["kind"] != explained:
             yield from _counterexample(main_failure)
             yield ""
@@ -92,7 +93,11 @@ def brief_report(
 
 def first_failure_heading(failure: Summary) -> list[str]:
     """Return the lines that announce a campaign's first failure, before it is explained."""
-    return wrapped(f"first failure, in seed {failure['seeds'][0]}: {failure['kind']}")
+    heading = wrapped(f"first failure, in seed {failure['seeds'][0]}: {failure['kind']}")
+    rule = failure["kind"].partition(": ")[2]
+    # The first clause is enough. The explanation has the details, and advice follows the cause.
+    reason, *_ = re.split(r"[.;] |\n", failure["why"].removeprefix(f"{rule}: "))
+    return [*heading, *wrapped(truncate(reason, 2 * WIDTH), "  ")]
 
 
 def first_failure_lines(failure: Summary) -> Iterator[str]:
@@ -102,7 +107,7 @@ def first_failure_lines(failure: Summary) -> Iterator[str]:
     yield _repeat_line(failure)
 
 
-def _most_frequent(failures: Sequence[Summary], explained: str | None) -> Summary:
+def most_frequent(failures: Sequence[Summary], explained: str | None) -> Summary:
     """Return the most frequent kind of failure. In a tie, prefer the one that is ``explained``."""
     return max(failures, key=lambda failure: (failure["count"], failure["kind"] == explained))
 

@@ -47,6 +47,8 @@ __all__ = ["Folder", "default_folder"]
 _RETRIED_KINDS = (WORKER_DIED, HUNG)
 """Failure kinds that are retried on resume: they may be due to the machine or the time limit."""
 IDENTITY, SEEDS, SUMMARY = "campaign.json", "seeds.jsonl", "summary.json"
+RERUNS_SKIPPED = "reruns_skipped"
+"""Marks a failure in a summary whose explanation has only what its trace shows."""
 
 
 def default_folder(campaign: Campaign) -> Path:
@@ -142,7 +144,7 @@ class Folder:
         self._lines: dict[int, bytes] = {}
         self.bad: dict[int, None] = {}
         self.deferred: dict[int, None] = {}
-        self.kinds: dict[str, int] = {}  # failure kind → count
+        self._seeds_by_kind: dict[str, set[int]] = {}
         self.inspection_plans: dict[int, InspectionPlan] = {}  # by seed; they are not stored
         # What `explain` has found, by kind and seed, in the form of `explain_failures`.
         self._explained: dict[tuple[str, int], dict[str, dict[str, Any] | None]] = {}
@@ -178,6 +180,11 @@ class Folder:
     def __exit__(self, *raised: object) -> None:
         self._rows.__exit__(*raised)
 
+    @property
+    def kinds(self) -> dict[str, int]:
+        """The number of seeds that have each kind of failure."""
+        return {kind: len(seeds) for kind, seeds in self._seeds_by_kind.items()}
+
     def rows(self) -> Iterator[Row]:
         """Iterate over the stored rows in arrival order."""
         return map(decode_row, self._lines.values())
@@ -210,7 +217,7 @@ class Folder:
             self._first.clear()
             self.bad.clear()
             self.deferred.clear()
-            self.kinds.clear()
+            self._seeds_by_kind.clear()
             for seed, line in self._lines.items():
                 self._index_row(seed, decode_row(line))
 
@@ -218,7 +225,7 @@ class Folder:
         """Rewrite the rows sorted by seed, then write and return the summary."""
         self._rows.write(self._sorted_lines())
         summary = {**self.summary(), "started_in": _relative_cwd(self.path)}
-        self._write_summary(summary)
+        write_summary(self.path, summary)
         return summary
 
     def add_control(self, summary: dict[str, Any]) -> None:
@@ -226,7 +233,7 @@ class Folder:
         if summary["verdict"] == "unknown":
             rows = map(decode_row, self._sorted_lines())
             summary |= summarise(self._campaign, rows, with_control=True)
-            self._write_summary(summary)
+            write_summary(self.path, summary)
 
     def add_invariant_notes(self, summary: dict[str, Any]) -> None:
         """Note what a pass of `finish` cannot have tested, by further runs.
@@ -242,7 +249,7 @@ class Folder:
         ruled_out = ruled_out_notes(self._campaign.scenario, sorted(self._lines), reached)
         if notes := [*trials.notes(), *ruled_out]:
             summary["notes"] = [*summary.get("notes", ()), *notes]
-            self._write_summary(summary)
+            write_summary(self.path, summary)
 
     def failure_of(self, seed: int) -> dict[str, Any]:
         """Return the earliest failure of a failing seed, as an entry of a summary's failures."""
@@ -254,11 +261,14 @@ class Folder:
         self._explained[failure["kind"], failure["seeds"][0]] = found
         return found.get(failure["kind"])
 
-    def add_explanations(self, summary: dict[str, Any], limit_s: float) -> None:
+    def add_explanations(
+        self, summary: dict[str, Any], limit_s: float, printed: str | None = None
+    ) -> None:
         """Give each failure kind in the result of `finish` an ``explanation``, and store it.
 
         This reruns one seed per kind in the calling process, each for at most ``limit_s`` seconds.
         A failure that does not repeat gets ``"repeats": False`` and a warning instead.
+        If only one kind is ``printed``, the others are spared the reruns that find their causes.
         """
         found: dict[str, dict[str, Any] | None] = {}
         others = []
@@ -268,11 +278,15 @@ class Folder:
                 others.append(failure)
             else:
                 found |= known
-        found |= explain_failures(self._campaign.scenario, others, limit_s, self.inspection_plans)
+        unprinted = {one["kind"] for one in others if printed not in (None, one["kind"])}
+        scenario = self._campaign.scenario
+        found |= explain_failures(scenario, others, limit_s, self.inspection_plans, unprinted)
         if found:
             for failure in summary["failures"]:
                 if (explanation := found.get(failure["kind"])) is not None:
                     failure["explanation"] = explanation
+                    if failure["kind"] in unprinted:
+                        failure[RERUNS_SKIPPED] = True
                 elif failure["kind"] in found:
                     failure["repeats"] = False
                     text = (
@@ -280,7 +294,7 @@ class Folder:
                         "look for state that survives from run to run, or unseeded randomness"
                     )
                     summary["warnings"].insert(0, summary_warning(text, failure["seeds"][:1]))
-            self._write_summary(summary)
+            write_summary(self.path, summary)
 
     def add_needs(self, summary: dict[str, Any], limit_s: float) -> None:
         """Say in the result of `finish` which drawn options each kind of failure ``needs``."""
@@ -294,11 +308,7 @@ class Folder:
             for failure in summary["failures"]:
                 if failure["kind"] in found:
                     failure["needs"] = found[failure["kind"]]
-            self._write_summary(summary)
-
-    def _write_summary(self, summary: Mapping[str, Any]) -> None:
-        text = json.dumps(summary, ensure_ascii=False, indent=2, allow_nan=False)
-        write_bytes_atomically(self.path / SUMMARY, text.encode() + b"\n")
+            write_summary(self.path, summary)
 
     def summary(self) -> dict[str, Any]:
         """Summarize all rows, with schema ``splitbrain.campaign/1``."""
@@ -342,7 +352,7 @@ class Folder:
         if self._fails(row):
             self.bad[seed] = None
         for failure in row["failures"]:
-            self.kinds[failure["kind"]] = self.kinds.get(failure["kind"], 0) + 1
+            self._seeds_by_kind.setdefault(failure["kind"], set()).add(seed)
         for state in row["new_states"]:
             self._first[state] = min(seed, self._first.get(state, seed))
 
@@ -358,6 +368,12 @@ class Folder:
             row = decode_row(self._lines[seed])
             row["new_states"] = sorted(new.get(seed, ()))
             yield encode_row(row)
+
+
+def write_summary(folder: Path, summary: Mapping[str, Any]) -> None:
+    """Replace the summary in a campaign's folder."""
+    text = json.dumps(summary, ensure_ascii=False, indent=2, allow_nan=False)
+    write_bytes_atomically(folder / SUMMARY, text.encode() + b"\n")
 
 
 def _relative_cwd(path: Path) -> str | None:

@@ -18,7 +18,7 @@ from __future__ import annotations
 
 import math
 import warnings
-from collections.abc import Iterable, Mapping
+from collections.abc import Container, Iterable, Mapping
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
@@ -41,11 +41,13 @@ def explain_failures(
     failures: Iterable[Mapping[str, Any]],
     limit_s: float,
     plans: Mapping[int, InspectionPlan] = MappingProxyType({}),
+    unprinted: Container[str] = (),
 ) -> dict[str, dict[str, Any] | None]:
     """Return the explanation of the first seed of each of a summary's ``failures``, by kind.
 
     It is None if the failure does not repeat. A kind is omitted if that cannot be determined within
     ``limit_s`` seconds (0 for no limit). ``plans`` has what the workers have prepared, by seed.
+    The ``unprinted`` kinds are explained from the trace alone, without further reruns.
     """
     by_seed: dict[int, list[Mapping[str, Any]]] = {}
     for failure in failures:
@@ -55,13 +57,17 @@ def explain_failures(
     for seed, of_seed in by_seed.items():
         # The summary already has the seed's warnings, and the error of a user's check that raises.
         with warnings.catch_warnings(action="ignore"), suppress(Exception, TimeUp):
-            rerun = partial(_explain_seed, scenario, seed, of_seed, plans.get(seed))
+            rerun = partial(_explain_seed, scenario, seed, of_seed, plans.get(seed), unprinted)
             found |= call_with_timeout(limit_s or math.inf, rerun)
     return found
 
 
 def _explain_seed(
-    scenario: Scenario, seed: int, expected: list[Mapping[str, Any]], plan: InspectionPlan | None
+    scenario: Scenario,
+    seed: int,
+    expected: list[Mapping[str, Any]],
+    plan: InspectionPlan | None,
+    unprinted: Container[str],
 ) -> dict[str, dict[str, Any] | None]:
     from splitbrain.report.explanation import explain
     from splitbrain.scenarios.runner import run_scenario
@@ -80,7 +86,8 @@ def _explain_seed(
             repeated &= {*outcome.failure_kinds}
     found: dict[str, dict[str, Any] | None] = {}
     for failure in expected:
-        if (kind := failure["kind"]) in repeated and (why := explain(run, kind)):
+        kind = failure["kind"]
+        if kind in repeated and (why := explain(run, kind, rerun=kind not in unprinted)):
             found[kind] = why.to_json()
         elif not ("traceback" in failure and scenario.metrics):  # a metric may have raised it
             found[kind] = None

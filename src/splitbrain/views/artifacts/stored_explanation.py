@@ -15,7 +15,7 @@ from splitbrain.report.explanation import explain_stored
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.scenarios.checks.violation_kinds import current_kind
 from splitbrain.scenarios.runs.run_directory import RESULT, TRACE, read_result, trace_file
-from splitbrain.search.campaign.campaign_directory import SUMMARY
+from splitbrain.search.campaign.campaign_directory import RERUNS_SKIPPED, SUMMARY
 from splitbrain.search.campaign.stored_failures import is_campaign_folder
 from splitbrain.search.shrinking.output import EXPLANATION, MINIMAL
 from splitbrain.sim.trace.validate import check_header
@@ -28,12 +28,16 @@ _ALLOWED = "the folder of a failing run or campaign, or the output folder of `sp
 
 
 class StoredFailure(NamedTuple):
-    """One kind of failure of a campaign: a seed's explanation, or that of a shrunk ``folder``."""
+    """One kind of failure of a campaign: a seed's explanation, or that of a shrunk ``folder``.
+
+    With ``lacks_reruns``, the explanation has only what the seed's trace shows.
+    """
 
     kind: str
     explanation: Explanation | None
     seed: int | None = None
     folder: str | None = None
+    lacks_reruns: bool = False
 
 
 def load_failures(path: str | Path) -> list[StoredFailure] | None:
@@ -54,7 +58,10 @@ def load_failures(path: str | Path) -> list[StoredFailure] | None:
         found = [
             shrunk.get(kind := current_kind(one["kind"]))
             or StoredFailure(
-                kind, msgspec.convert(one.get("explanation"), Explanation | None), one["seeds"][0]
+                kind,
+                msgspec.convert(one.get("explanation"), Explanation | None),
+                one["seeds"][0],
+                lacks_reruns=RERUNS_SKIPPED in one and bool(one["explanation"]),
             )
             for one in summary["failures"]
         ]

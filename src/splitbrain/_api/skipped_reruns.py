@@ -1,0 +1,107 @@
+"""Completes the explanations for which ``fuzz`` skipped the reruns.
+
+Suppose that a seed violates three checks. ``fuzz`` prints one of them, and explains the other two
+from the trace alone, without their cause or the faults that they need. ``explain`` makes up for
+that later. It must not mix the findings of two versions of the code, so it first compares that code
+with the campaign's.
+"""
+
+from __future__ import annotations
+
+import json
+import warnings
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from splitbrain._api.campaign_failures import campaign_failures
+from splitbrain._api.errors import ArgumentError
+from splitbrain.report.explanation.model import Explanation
+from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.reading.errors import ScenarioError
+from splitbrain.scenarios.runs.manifest import lock_folder
+from splitbrain.search.campaign.campaign import SEED_S, Campaign, CampaignError
+from splitbrain.search.campaign.campaign_directory import (
+    IDENTITY,
+    RERUNS_SKIPPED,
+    SUMMARY,
+    write_summary,
+)
+from splitbrain.search.campaign.explanations import explain_failures
+from splitbrain.search.campaign.stored_inputs import StoredInputs
+from splitbrain.views.artifacts.stored_explanation import StoredFailure
+
+_CHANGED = "the code has changed since the campaign"
+_NOT_LOADED = "the campaign's code cannot be loaded in this directory"
+_NOT_REPEATED = "the failure did not repeat"
+
+
+def complete_explanations(
+    folder: Path,
+    failures: Sequence[StoredFailure],
+    announce: Callable[[str], None] = lambda _: None,
+) -> list[StoredFailure]:
+    """Return a campaign's ``failures`` with whole explanations, which are also stored.
+
+    An explanation that cannot be completed gets a note that says why.
+    """
+    skipped = [one for one in failures if one.lacks_reruns]
+    if not skipped:
+        return [*failures]
+    found: Mapping[str, dict[str, Any] | None] = {}
+    try:
+        # The campaign has shown the warnings about its scenario.
+        with (
+            warnings.catch_warnings(action="ignore"),
+            campaign_failures(folder, {}, trust=False) as campaign,
+        ):
+            if _is_unchanged(folder, campaign.scenario):
+                announce("running the failing seeds again, to complete their explanations")
+                wanted = [{"kind": one.kind, "seeds": [one.seed]} for one in skipped]
+                found = explain_failures(campaign.scenario, wanted, SEED_S)
+                obstacle = _NOT_REPEATED
+            else:
+                obstacle = _CHANGED
+    except (ScenarioError, ArgumentError, CampaignError, ImportError, OSError):
+        obstacle = _NOT_LOADED
+    completed = {kind: explanation for kind, explanation in found.items() if explanation}
+    if completed:
+        _store(folder, skipped, completed)
+    return [
+        _completed(one, completed.get(one.kind), obstacle) if one.lacks_reruns else one
+        for one in failures
+    ]
+
+
+def _is_unchanged(folder: Path, scenario: Scenario) -> bool:
+    stored = json.loads((folder / IDENTITY).read_bytes())
+    campaign = Campaign(scenario, (), stored.get("metrics", True))
+    if stored != json.loads(json.dumps(campaign.identity)):
+        return False
+    return not (campaign.changed_files() or StoredInputs(folder).changed())
+
+
+def _completed(
+    failure: StoredFailure, found: dict[str, Any] | None, obstacle: str
+) -> StoredFailure:
+    if found is not None:
+        return failure._replace(explanation=Explanation.from_json(found), lacks_reruns=False)
+    assert failure.explanation is not None
+    note = f"This explanation lacks what reruns would add, because {obstacle}"
+    notes = (*failure.explanation.notes, note)
+    return failure._replace(explanation=msgspec.structs.replace(failure.explanation, notes=notes))
+
+
+def _store(folder: Path, skipped: Sequence[StoredFailure], found: Mapping[str, Any]) -> None:
+    """Update the summary, unless the folder is read-only or a campaign is running in it."""
+    seeds = {one.kind: one.seed for one in skipped if one.kind in found}
+    with suppress(OSError), lock_folder(folder, waits=False):
+        summary = json.loads((folder / SUMMARY).read_bytes())
+        for failure in summary["failures"]:
+            if failure["seeds"][0] == seeds.get(failure["kind"]):
+                failure["explanation"] = found[failure["kind"]]
+                failure.pop(RERUNS_SKIPPED, None)
+        write_summary(folder, summary)
