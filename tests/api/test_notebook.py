@@ -53,7 +53,7 @@ def test_importing_prints_nothing_and_draws_nothing() -> None:
 def test_a_run_shows_its_verdicts_and_its_page_in_a_frame() -> None:
     made = run("two-phase-participant-crash")
     shown = Reader(made._repr_html_())
-    assert "atomic-commit" in shown.words and "✓ ok" in shown.words
+    assert shown.tags == ["pre", "iframe"] and shown.words.strip() == str(made)
     page = Reader(str(shown.attributes["srcdoc"]))
     assert "script" in page.tags or "code" in page.tags
     assert made.scenario.title in unescaping.unescape(page.words)
@@ -79,9 +79,10 @@ def test_the_repr_of_a_run_is_one_line() -> None:
 def test_a_failing_run_shows_its_explanation_before_any_check_that_holds() -> None:
     failed = run("two-phase-commit", mistake="decides-before-all-votes")
     found = explain(failed)
-    before_passing_checks = Reader(failed._repr_html_()).words.partition("✓ ok")[0]
+    words = Reader(failed._repr_html_()).words
+    before_passing_checks = " ".join(words.partition("\nok: ")[0].split())
     assert found.steps
-    for text in (found.check, found.property, found.happened, *(s.text for s in found.steps)):
+    for text in (found.check, found.happened, found.steps[-1].location.file.rpartition("/")[2]):
         assert text in before_passing_checks
 
 
@@ -144,7 +145,9 @@ def test_a_sweep_shows_a_row_for_each_setting_and_a_figure() -> None:
 def test_a_campaign_counts_kinds_of_failures() -> None:
     found = campaign("mistake-never-trusts-again", seeds=2)
     words = Reader(found._repr_html_()).words
-    assert "2 ✗ violated" in words and "eventual-strong-accuracy" in words
+    assert "VIOLATED  2 seeds (1, 2): eventual-strong-accuracy" in words
+    assert words.strip() == str(found)
+    assert repr(found).startswith("<CampaignResult mistake-never-trusts-again: violated")
 
 
 @pytest.mark.slow

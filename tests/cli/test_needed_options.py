@@ -142,3 +142,17 @@ def test_offers_for_several_failures_do_not_contradict_each_other() -> None:
         "If Mine does not support three nodes, fuzz it with --set nodes=5",
         "If Mine does not support learners, fuzz it with --set draw.membership=off",
     ]
+
+
+def test_the_default_report_has_only_strong_evidence_and_one_offer() -> None:
+    members = {"option": "learners", "evidence": "strong", "off": ["draw.membership=off"]}
+    leases = {"option": "lease reads", "evidence": "strong", "off": ["parameters.reads=index"]}
+    five = {"option": "five nodes", "evidence": "weak", "off": ["nodes=3"]}
+    failures = [
+        {"kind": "linearizable", "needs": {"class": "Mine", "options": [members, leases, five]}},
+        {"kind": "recovers", "needs": {"class": "Mine", "options": [five]}},
+    ]
+    assert [*needs_lines(failures, is_brief=True)] == [
+        'In this scenario, the failure "linearizable" needs learners and lease reads.',
+        "If Mine does not support learners, fuzz it with --set draw.membership=off",
+    ]

@@ -21,7 +21,7 @@ __all__ = ["campaign", "tiny"]  # fixtures
 def test_report_lists_failures_and_coverage_gaps(campaign: Campaign, folder: Path) -> None:
     summary = run(campaign, folder / "out", range(FIRST_BAD - 2, FIRST_BAD + 1))[2]
     lines = [click.unstyle(line) for line in report(summary, folder / "out")]
-    assert lines[0] == f"tiny: 3 seeds ({FIRST_BAD - 2}..{FIRST_BAD}): 2 ok, 1 violated"
+    assert f"seeds {FIRST_BAD - 2}..{FIRST_BAD}: 2 ok, 1 violated" in lines
     assert f"converged: 1 seed ({FIRST_BAD})" in lines
     assert any(line.startswith("  repeat: splitbrain run ") for line in lines)
     assert any(line.startswith("faults never drawn: ") for line in lines)

@@ -42,6 +42,14 @@ def test_warnings_and_a_doubt_about_the_whole_campaign_are_shown():
     assert "may have been missed" not in text
 
 
+@pytest.mark.parametrize("path", STORED, ids=lambda path: f"{path.parts[-5]}-{path.parts[-2]}")
+def test_the_verbose_report_has_every_line_of_the_default_one_in_order(path):
+    summary = json.loads(path.read_bytes())
+    verbose = report(summary, Path("out"), ["a note"])
+    default = brief_report(summary, Path("out"), ["a note"])
+    assert [line for line in default if line and line not in verbose] == []
+
+
 def test_checked_row_counts_in_the_unit_of_its_rule():
     summary = dict(sb.campaign("two-phase-commit", seeds=1).summary)
     summary["evaluated"] = {"atomic-commit": {"decisions": 1234}}
@@ -65,7 +73,7 @@ def test_a_kind_of_fault_that_took_effect_is_not_called_untried():
     summary["auto_nemesis"] = {"not_tried": lacking}
     assert "not tried: drift and disk faults" in text_of(summary)
     summary["coverage"] = {**summary["coverage"], "faults": {"clock_drift": {"bit": 1}}}
-    assert "not tried: disk faults; --verbose" in text_of(summary)
+    assert "not tried: disk faults" in text_of(summary)
     summary["auto_nemesis"] |= {"time_scale_us": 1000, "faults": []}
     summary["coverage"]["faults"]["clock_drift"] |= {"planned": 1, "touched": 1, "seeds_bit": 1}
     full = "\n".join(report(summary, Path("out")))
@@ -204,7 +212,7 @@ def inconclusive_row(seed, rule, **flags):
 def test_see_why_names_a_seed_that_decided_the_verdict(rows, deciding_seed):
     passes = [{"seed": seed, "verdict": "ok", "why": ""} for seed in range(10, 20)]
     summary = dict(sb.campaign(SMALL, seeds=1).summary) | Tally([*rows, *passes]).to_json()
-    assert f"--seed {deciding_seed} folder:" in text_of(summary)
+    assert text_of(summary).endswith(f"--seed {deciding_seed}")
     assert f"seed {deciding_seed}:" in summary["why"]
 
 

@@ -5,9 +5,10 @@ from __future__ import annotations
 import sys
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from html import escape
 from pathlib import Path
 from typing import Any
+
+from click import unstyle
 
 from splitbrain._api import single_run as running
 from splitbrain._api.argument_validation import (
@@ -23,7 +24,7 @@ from splitbrain._api.errors import ArgumentError, NoFailureError
 from splitbrain._api.importable_names import interactive_code
 from splitbrain._api.loading import dotted, load_with, without_class
 from splitbrain._api.multi_run_results import BatchResult
-from splitbrain.report.campaign import MAX_EXPLAINED_KINDS
+from splitbrain.report.campaign_brief import findings, scenario_lines
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.needed_options import needs_lines
 from splitbrain.scenarios.checks.violation_kinds import SeedsByKind, current_kind
@@ -39,7 +40,6 @@ from splitbrain.search.campaign.fix_confidence import KnownFailure, known_failur
 from splitbrain.search.campaign.seed_warnings import reissue
 from splitbrain.search.campaign.sweep_metrics import choose_metrics
 from splitbrain.sim.campaign import pools
-from splitbrain.sim.notebook_html import render_key_value_table
 from splitbrain.views.plots.campaign_and_sweep_results import read_multi_run_folder
 
 
@@ -57,6 +57,8 @@ class Baseline:
 @dataclass(frozen=True, repr=False, kw_only=True)
 class CampaignResult(BatchResult):
     """The result of `campaign`. Pass it to `shrink`, `decided`, `fixed` or `plot`.
+
+    ``print(result)`` and a notebook show the report of ``splitbrain fuzz``.
 
     It inherits ``verdict``, ``passed``, ``rows``, ``summary`` and ``complete`` from `BatchResult`.
 
@@ -128,15 +130,12 @@ class CampaignResult(BatchResult):
     def __repr__(self) -> str:
         return "\n".join([super().__repr__(), *needs_lines(self.summary.get("failures", ()))])
 
-    def _repr_html_(self) -> str:
-        shown = [*self.explanations.items()][:MAX_EXPLAINED_KINDS]
-        needs = "\n".join(needs_lines(self.summary["failures"]))
-        overview = super()._repr_html_() + (f"<pre>{escape(needs)}</pre>" if needs else "")
-        return overview + "".join(
-            render_key_value_table({"failure": kind, "seed": self.failures[kind][0]})
-            + why._repr_html_()
-            for kind, why in shown
-        )
+    def __str__(self) -> str:
+        """Return the report of ``splitbrain fuzz``, without colours and shell commands."""
+        return unstyle("\n".join(self._report_lines()))
+
+    def _report_lines(self) -> Iterator[str]:
+        return findings(self.summary, scenario_lines(self.scenario, self.summary))
 
 
 def campaign(

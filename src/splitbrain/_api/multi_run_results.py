@@ -2,18 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from splitbrain._api.verdicts import CheckedResult
 from splitbrain._user_warnings import warn_user
+from splitbrain.report.many_runs import verdict_lines
 from splitbrain.search.campaign.drawn_operations import CONTROL_KEY
 from splitbrain.search.campaign.sweep_metrics import choose_shown
 from splitbrain.search.campaign.sweep_table import points
 from splitbrain.search.campaign.tally import Tally
 from splitbrain.sim.check.result import Result
+from splitbrain.sim.notebook_html import render_report
 from splitbrain.views.plots.campaign_and_sweep_results import ManyRuns
 
 
@@ -77,15 +79,20 @@ class BatchResult(CheckedResult):
         why = f"{verdict.why}; some have caveats" if self.caveats else verdict.why
         return f"<{type(self).__name__} {self.many.name}: {verdict.verdict}, {why}>"
 
+    def _report_lines(self) -> Iterable[str]:
+        """Return the report of the command line, without a sweep's table."""
+        return verdict_lines(self.summary)
+
     def _repr_html_(self) -> str:
-        from splitbrain.views.notebook_summaries import campaign_html, sweep_html
+        from splitbrain.views.notebook_summaries import sweep_html
 
         many = self.many
+        text = render_report(self._report_lines())
         if many.what == "campaign":
-            return campaign_html(self.summary)
+            return text
         shown = choose_shown(self.rows, many.metrics)
-        found, notes = points(many, self.rows, shown), self.summary.get("notes", ())
-        return sweep_html(many.name, found, shown, many.seeds, many.faults, notes)
+        found = points(many, self.rows, shown)
+        return text + sweep_html(many.name, found, shown, many.seeds, many.faults)
 
 
 Runs = BatchResult

@@ -30,7 +30,6 @@ from splitbrain._api.multi_run_results import BatchResult
 from splitbrain._api.plots import PlotResult, plot
 from splitbrain._runtime.text import pluralize
 from splitbrain.report.assumptions import completion_lines
-from splitbrain.report.many_runs import overall_doubt
 from splitbrain.scenarios.model import Completion, Scenario
 from splitbrain.scenarios.reading.overrides import with_overrides
 from splitbrain.scenarios.runs.missing_attributes import refuse_attribute
@@ -94,6 +93,9 @@ class SweepResult(BatchResult):
             self.rows, choose_shown(self.rows, self.many.metrics), self._assumed_duration
         )
 
+    def _report_lines(self) -> Iterable[str]:
+        return [*super()._report_lines(), *completion_lines(self._completion)]
+
     def __str__(self) -> str:
         return unstyle("\n".join(report_lines(self)))
 
@@ -108,13 +110,12 @@ class SweepResult(BatchResult):
 
 
 def report_lines(result: SweepResult) -> Iterator[str]:
-    """Yield a sweep's table, whatever makes its verdict inconclusive, and what was assumed."""
+    """Yield a sweep's table, its verdict with the limits of that, and what was assumed."""
     many = result.many
     shown = choose_shown(many.rows, many.metrics)
     found = points(many, many.rows, shown)
     yield from summary_lines(many.name, many.seeds, many.faults, found, shown)
-    yield from overall_doubt(result.summary)
-    yield from completion_lines(result._completion)
+    yield from ("", *result._report_lines())
 
 
 def sweep(

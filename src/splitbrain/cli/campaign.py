@@ -156,8 +156,7 @@ def command(
     from splitbrain.cli.early_report import EarlyReport
     from splitbrain.report.assumptions import campaign_assumption_lines
     from splitbrain.report.campaign import report
-    from splitbrain.report.campaign_brief import brief_report, most_frequent
-    from splitbrain.report.client_links import client_links
+    from splitbrain.report.campaign_brief import brief_report, most_frequent, scenario_lines
     from splitbrain.scenarios.process.command_executables import has_traced_commands
     from splitbrain.search.campaign.campaign import Stop, plan_campaign
     from splitbrain.search.campaign.campaign_directory import IDENTITY, claim_folder
@@ -205,7 +204,7 @@ def command(
         ended = run_seeds(campaign, chosen, folder, pool, stop=stop, quiet=is_silent, **more)
         summary = folder.finish()
         if ended:
-            if is_reported_early and not verbose:  # the full report has its own explanations
+            if is_reported_early:
                 early.finish()
             folder.add_control(summary)
             folder.add_invariant_notes(summary)
@@ -223,10 +222,13 @@ def command(
             folder.finish()
         raise
     with deferred_interrupt():  # the report is only a moment away
-        assumptions = campaign_assumption_lines(campaign.scenario, summary, is_brief=not verbose)
-        notes = [*client_links(campaign.scenario), *assumptions]
-        brief = brief_report(summary, path, notes, metrics=not no_metrics, explained=early.kind)
-        lines = report(summary, path, notes) if verbose else brief
+        notes = scenario_lines(campaign.scenario, summary)
+        options: dict[str, Any] = {"metrics": not no_metrics, "explained": early.kind}
+        if verbose:
+            details = campaign_assumption_lines(campaign.scenario, summary, is_brief=False)
+            lines = report(summary, path, notes, details=details, **options)
+        else:
+            lines = brief_report(summary, path, notes, **options)
         completion = campaign.scenario.completion
         assumed = completion.to_json() if completion else {}
         print_result(as_json, {**summary, **assumed, "folder": str(path)}, lines)

@@ -401,7 +401,6 @@ def _run_each(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
     """
     from splitbrain._api.single_run import new_run_folder
     from splitbrain.cli.failed_run import FailedRun
-    from splitbrain.report.many_runs import overall_doubt
     from splitbrain.report.seeds_summary import seeds_summary
     from splitbrain.scenarios.checks.metrics import with_single_run_metrics
     from splitbrain.scenarios.checks.violation_kinds import failures
@@ -442,7 +441,11 @@ def _run_each(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
                 explained.add(kind)
             _raise_if_stopped(run, scenario, settings)
             results.append(store_run(run, folder, view=not settings.no_trace))
-            tally.add({"seed": seed, **evidence_fields(run)})
+            warned = [
+                {"category": "builtins:UserWarning", "message": message}
+                for message in (*run.override_guesses, *run.setup_warnings)
+            ]
+            tally.add({"seed": seed, **evidence_fields(run), "warnings": warned})
         except KeyboardInterrupt as interrupt:
             _store_interrupted(interrupt, folder, settings)
             complete = len(results)
@@ -482,7 +485,7 @@ def _run_each(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
         "stopped": list(stopped),
         "stopped_runs": stopped_runs,
     }
-    lines = [*seeds_summary(scenario, results, counts, settings.verbose), *overall_doubt(totals)]
+    lines = seeds_summary(scenario, results, counts, settings.verbose, totals)
     print_result(settings.as_json, data, lines)
     if first_error is not None:
         raise first_error

@@ -127,7 +127,6 @@ def command(
     from splitbrain._api.loading import load_with
     from splitbrain._api.sweeps import SweepRunner, report_lines
     from splitbrain.cli.run_plots import check_plot_path
-    from splitbrain.report.many_runs import warning_lines
     from splitbrain.scenarios.runs.manifest import check_file, write_file
     from splitbrain.search.campaign.sweep import parse_vary, sweep_of
     from splitbrain.search.campaign.sweep_metrics import choose_shown
@@ -168,9 +167,7 @@ def command(
         note(f"\n{reason} after {len(runner.rows)} of {len(planned)} runs; {hint}")
     result = runner.result(metrics)
     rows = result.rows
-    print_result(
-        as_json, result.summary, [*report_lines(result), *warning_lines(result.summary, "run")]
-    )
+    print_result(as_json, result.summary, report_lines(result))
     if not as_json:
         for line in _example_lines(rows, name, (*changes, *planned.implied_changes)):
             note(line)

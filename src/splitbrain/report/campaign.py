@@ -1,4 +1,4 @@
-"""Text report of a fuzzing campaign: failures, metrics and coverage."""
+"""The details that ``fuzz --verbose`` adds to the report of a campaign."""
 
 from __future__ import annotations
 
@@ -7,14 +7,19 @@ from pathlib import Path
 from typing import Any
 
 from splitbrain._runtime import shell
-from splitbrain._runtime.text import join_with_and, pluralize
+from splitbrain.report.campaign_brief import (
+    findings,
+    format_crash_damage,
+    format_seeds,
+    next_commands,
+    not_tried_lines,
+)
 from splitbrain.report.explanation.model import Explanation
-from splitbrain.report.many_runs import evidence_lines
+from splitbrain.report.many_runs import evaluation_lines, warning_lines
 from splitbrain.report.metric_labels import label_with_unit
 from splitbrain.report.needed_options import needs_lines
 from splitbrain.report.number_format import percent, statistic, unit_of
 from splitbrain.report.table import coloured, table
-from splitbrain.scenarios.checks.own_liveness import NO_PERMANENT_CRASH
 from splitbrain.scenarios.reading.environments import describe_environment
 from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain.sim.units import format_duration
@@ -23,100 +28,76 @@ MAX_EXPLAINED_KINDS = 3
 """The number of failure kinds that a report of many seeds explains in full."""
 _MAX_METRICS = 24
 _MAX_POINTS = 8
-# The word by which the "not tried" line names a kind of fault, if it is not the kind's own name.
-_NOT_TRIED = {"clock-drift": "drift", "slow-disk": "disk", "crash-in-write": "disk"}
-_CLOCK_FAULTS = ("clock_offset", "clock_step", "clock_drift")
-_TRIED_BY = {
-    "clock-skew": _CLOCK_FAULTS,
-    "clock-step": _CLOCK_FAULTS,
-    "clock-drift": _CLOCK_FAULTS,
-    "slow-disk": ("disk:slow",),
-    "reset": ("reset",),
-}
-"""For a kind of ``nemesis: auto``, the kinds in a campaign's coverage that take its place."""
 
 
-def report(summary: Mapping[str, Any], folder: Path, notes: Iterable[str] = ()) -> Iterator[str]:
-    """Yield the report lines for the summary of a campaign stored in ``folder``."""
-    yield from _head(summary)
-    explained = [kind for kind in summary["failures"] if "explanation" in kind]
-    for kind in summary["failures"]:
-        yield ""
-        yield from _failure_lines(kind, is_explained=kind in explained[:MAX_EXPLAINED_KINDS])
-    if needs := [*needs_lines(summary["failures"])]:
-        yield from ("", *needs)
-    for reason in summary["unknown"]:
-        yield ""
-        yield f"{coloured('unknown')}: {format_seeds(reason, 3)}: {reason['why']}"
-    yield from evidence_lines(summary, "seed")
+def report(
+    summary: Mapping[str, Any],
+    folder: Path,
+    notes: Iterable[str] = (),
+    *,
+    metrics: bool = True,
+    explained: str | None = None,
+    details: Iterable[str] = (),
+) -> Iterator[str]:
+    """Yield every line of `brief_report`, with the details before its last command.
+
+    ``details`` are those about the scenario. The other arguments are those of `brief_report`.
+    """
+    shown = [*findings(summary, notes, explained)]
+    yield from shown
+    if not summary["seeds"]["done"]:
+        return
+    yield from ("", *_totals(summary))
+    yield from _failures(summary["failures"])
+    remarks = [
+        *needs_lines(summary["failures"]),
+        *(f"unknown: {format_seeds(one, 3)}: {one['why']}" for one in summary["unknown"]),
+        *_program_warnings(summary),
+        *not_tried_lines(summary),
+        *details,
+    ]
+    said = {line.strip() for line in shown}
+    if new := [line for line in remarks if line.strip() not in said]:
+        yield from ("", *new)
+    yield from evaluation_lines(summary, "seed")
     yield from _metrics(summary["metrics"])
     yield from _coverage_conditions(summary.get("situations", {}), summary["seeds"]["done"])
     yield from _coverage(summary["coverage"])
-    yield from not_tried_lines(summary)
-    if "same_faults" in summary and not summary["failures"]:
-        yield f"{describe_same_faults(summary)} To generate faults, add --set nemesis=auto."
-    yield from notes
-    yield ""
-    yield f"folder: {folder}"
-    if summary["failures"]:
-        yield shell.with_trust(f"verify a fix: splitbrain fixed {shell.quote(str(folder))}")
-    if explained or any("shrink" in kind for kind in summary["failures"]):
-        yield shell.with_trust(f"shrink each kind: splitbrain shrink {shell.quote(str(folder))}")
+    yield from ("", f"folder: {folder}")
+    commands = next_commands(summary, folder, metrics=metrics, explained=explained)
+    verify = shell.with_trust(f"after a fix: splitbrain fixed {shell.quote(str(folder))}")
+    if summary["failures"] and verify not in commands:
+        yield verify
+    yield from commands
 
 
-def _failure_lines(failure: Mapping[str, Any], *, is_explained: bool) -> Iterator[str]:
-    """Describe one kind of failure by its first seed."""
-    yield f"{coloured('violated', failure['kind'])}: {format_seeds(failure, len(failure['seeds']))}"
-    explanation = failure["explanation"] if is_explained else {}
-    if explanation:
-        yield from explanation_lines(f"  seed {failure['seeds'][0]}:", explanation, "    ")
-    else:
-        yield f"  {failure['why']}"
-    if not explanation.get("frames"):
-        yield from (f"  at {place}" for place in failure.get("traceback", ())[-3:])
-    if "environment" in failure:
-        yield f"  {describe_environment(failure['environment'])}"
-    if "drawn" in failure:
-        yield f"  seed {failure['seeds'][0]} drew: {format_settings(failure['drawn'])}"
-    yield f"  repeat: {failure['run']}"
-    if "decided" in failure:  # since 0.2
-        yield f"  root cause: {failure['decided']}"
+def _failures(failures: Sequence[Mapping[str, Any]]) -> Iterator[str]:
+    """Describe each kind of failure by its first seed, and the first kinds at length."""
+    explained = [failure for failure in failures if "explanation" in failure][:MAX_EXPLAINED_KINDS]
+    for failure in failures:
+        seeds = format_seeds(failure, len(failure["seeds"]))
+        yield from ("", f"{coloured('violated', failure['kind'])}: {seeds}")
+        explanation = failure["explanation"] if failure in explained else {}
+        if explanation:
+            yield from explanation_lines(f"  seed {failure['seeds'][0]}:", explanation, "    ")
+        else:
+            yield f"  {failure['why']}"
+        if not explanation.get("frames"):
+            yield from (f"  at {place}" for place in failure.get("traceback", ())[-3:])
+        if "environment" in failure:
+            yield f"  {describe_environment(failure['environment'])}"
+        if "drawn" in failure:
+            yield f"  seed {failure['seeds'][0]} drew: {format_settings(failure['drawn'])}"
+        yield f"  repeat: {failure['run']}"
+        if "decided" in failure:  # since 0.2
+            yield f"  root cause: {failure['decided']}"
 
 
-def not_tried_lines(summary: Mapping[str, Any], *, is_brief: bool = False) -> Iterator[str]:
-    """Say which faults ``nemesis: auto`` or twins left out of a campaign without failures."""
-    # A scenario can list or draw faults of a kind that its nemesis leaves out.
-    counts = summary.get("coverage", {}).get("faults", {})
-    effective = {kind for kind, count in counts.items() if count["bit"]}  # "bit": took effect
-    lacking = {
-        kind: keys
-        for kind, keys in summary.get("auto_nemesis", {}).get("not_tried", {}).items()
-        if effective.isdisjoint(_TRIED_BY.get(kind, ()))
-    }
-    if lacking and not summary["failures"]:
-        names = [_NOT_TRIED.get(kind, kind) for kind in lacking]
-        if "clock-skew" in lacking and "clock-drift" in lacking:
-            names = ["clock", *(name for name in names if name in ("disk", "reset"))]
-        keys = dict.fromkeys(key for assumptions in lacking.values() for key in assumptions)
-        what = join_with_and([*dict.fromkeys(names)])
-        advice = f"add assumptions {', '.join(keys)} (see docs/nemesis.md)"
-        if is_brief:
-            advice = "--verbose says how to add them"
-        yield f"not tried: {what} faults; {advice}"
-    if summary.get("auto_nemesis", {}).get("no_permanent_crash") and not summary["failures"]:
-        yield f"not tried: {NO_PERMANENT_CRASH}"
-    # A pass with twins reads like one against any Byzantine node, but no validation was needed.
-    if "twin" in counts and not summary["failures"]:
-        yield "not tried: forged or invalid messages; a twin equivocates, but follows the protocol"
-
-
-def describe_same_faults(summary: Mapping[str, Any]) -> str:
-    """Say that the seeds of a campaign without a nemesis did not differ in their faults."""
-    count = summary["same_faults"]
-    if count == 0:
-        return "No seed had any faults, because the scenario lists none and has no nemesis."
-    faults = "fault" if count == 1 else f"{count:,} faults"
-    return f"Every seed had the same {faults}, because the scenario has no nemesis."
+def _program_warnings(summary: Mapping[str, Any]) -> Iterator[str]:
+    """List the warnings about a program, if the default report has only counted them."""
+    warnings = [one for one in summary.get("warnings", ()) if one.get("of_program")]
+    if len(warnings) > 1:
+        yield from warning_lines({"warnings": warnings}, "seed")
 
 
 def explanation_lines(heading: str, stored: Mapping[str, Any], indent: str) -> Iterator[str]:
@@ -126,15 +107,12 @@ def explanation_lines(heading: str, stored: Mapping[str, Any], indent: str) -> I
     yield ""
 
 
-def _head(summary: Mapping[str, Any]) -> Iterator[str]:
+def _totals(summary: Mapping[str, Any]) -> Iterator[str]:
     counts = summary["verdicts"]
     seeds = summary["seeds"]
-    if not seeds["done"]:
-        yield f"{summary['scenario']}: no seed was run"
-        return
     verdicts = ", ".join(f"{count:,} {coloured(name)}" for name, count in counts.items() if count)
     which = seeds["which"] if len(seeds["which"]) <= 60 else f"{seeds['which'][:57]}…"
-    yield f"{summary['scenario']}: {pluralize(seeds['done'], 'seed')} ({which}): {verdicts}"
+    yield f"seeds {which}: {verdicts}"
     share = summary["failing"]["share"]
     interval = summary["failing"]["interval"]
     if interval is not None:
@@ -148,21 +126,6 @@ def _head(summary: Mapping[str, Any]) -> Iterator[str]:
         if (role := auto.get("leader_role")) and role != "leader":
             kinds += f"; the leader's role is {role}"
         yield f"nemesis: auto, time_scale {scale}: {kinds or 'no fault fits the assumptions'}"
-
-
-def format_seeds(group: Mapping[str, Any], limit: int) -> str:
-    """Format a seed count and the first ``limit`` seeds, such as ``3 seeds (5, 8, …)``."""
-    more = ", …" if group["count"] > limit else ""
-    listed = ", ".join(map(str, group["seeds"][:limit]))
-    return f"{pluralize(group['count'], 'seed')} ({listed}{more})"
-
-
-def format_crash_damage(counts: Mapping[str, int]) -> str:
-    """Say how many crashes lost data, since the others do not test how a node repairs its data."""
-    crashes = pluralize(counts["crashes"], "crash", "crashes")
-    lost = counts["lost"]
-    torn = counts["torn"]
-    return f"of {crashes} of a node with a disk, {lost:,} lost data and {torn:,} tore a write"
 
 
 def _metrics(metrics: Mapping[str, Mapping[str, Any]]) -> Iterator[str]:

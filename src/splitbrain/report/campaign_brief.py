@@ -1,4 +1,7 @@
-"""The short report of a campaign: its verdict, what it tried or found, and the next commands."""
+"""The report of a campaign, which every front end prints. `campaign` adds details to it.
+
+From the top: the heading, the story of a failure, the verdict, its limits and the next command.
+"""
 
 from __future__ import annotations
 
@@ -11,22 +14,20 @@ from typing import Any
 
 from splitbrain._runtime import shell
 from splitbrain._runtime.text import is_repetition, join_first, join_with_and, pluralize, truncate
-from splitbrain.report.campaign import (
-    describe_same_faults,
-    format_crash_damage,
-    format_seeds,
-    not_tried_lines,
-)
+from splitbrain.report.assumptions import campaign_assumption_lines
+from splitbrain.report.client_links import client_links
 from splitbrain.report.explanation.brief import WIDTH, counterexample_lines, first_few, wrapped
 from splitbrain.report.explanation.model import Explanation
-from splitbrain.report.many_runs import note_lines, warning_lines
+from splitbrain.report.many_runs import labelled_lines, note_lines, warning_lines
 from splitbrain.report.needed_options import needs_lines
-from splitbrain.report.run_summary import VERDICT_LABELS, without_module
+from splitbrain.report.run_summary import without_module
 from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import coloured
 from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.check_names import CheckName
+from splitbrain.scenarios.checks.own_liveness import NO_PERMANENT_CRASH
 from splitbrain.scenarios.checks.registry import CHECKS
+from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.environments import describe_environment
 
 Summary = Mapping[str, Any]
@@ -45,6 +46,17 @@ _FAULT_NOUNS: Mapping[str, tuple[str, ...]] = {
     "clock_step": ("clock step",),
     "clock_drift": ("clock drift",),
 }
+# The word by which the "not tried" line names a kind of fault, if it is not the kind's own name.
+_NOT_TRIED = {"clock-drift": "drift", "slow-disk": "disk", "crash-in-write": "disk"}
+_CLOCK_FAULTS = ("clock_offset", "clock_step", "clock_drift")
+_TRIED_BY = {
+    "clock-skew": _CLOCK_FAULTS,
+    "clock-step": _CLOCK_FAULTS,
+    "clock-drift": _CLOCK_FAULTS,
+    "slow-disk": ("disk:slow",),
+    "reset": ("reset",),
+}
+"""For a kind of ``nemesis: auto``, the kinds in a campaign's coverage that take its place."""
 
 
 def brief_report(
@@ -55,40 +67,91 @@ def brief_report(
     metrics: bool = True,
     explained: str | None = None,
 ) -> Iterator[str]:
-    """Yield the short report for the summary of a campaign stored in ``folder``.
+    """Yield the report for the summary of a campaign stored in ``folder``.
 
-    ``metrics`` says whether the campaign collected metrics, as a continuation must too.
-    ``explained`` is the kind of failure that `first_failure_lines` has explained already.
+    ``notes`` are the lines about the scenario. ``metrics`` says whether the campaign collected
+    metrics, as a continuation must too. ``explained`` is the kind of failure that
+    `first_failure_lines` has explained already.
     """
+    yield from findings(summary, notes, explained)
+    if not summary["seeds"]["done"]:
+        return
+    if summary["verdict"] != "ok":  # a pass is too short for paragraphs
+        yield ""
+    yield from next_commands(summary, folder, metrics=metrics, explained=explained)
+
+
+def findings(
+    summary: Summary, notes: Iterable[str] = (), explained: str | None = None
+) -> Iterator[str]:
+    """Yield `brief_report` without its shell commands, as Python shows a campaign."""
     if not (done := summary["seeds"]["done"]):
         yield f"{summary['scenario']}: no seed was run"
         return
     changes = [word for word in shlex.split(summary["command"])[1:] if word != "--set"]
     variant = f" with {', '.join(changes)}" if changes else ""
     yield from wrapped(f"{summary['scenario']}{variant}: {pluralize(done, 'seed')}")
-    separator = [] if summary["verdict"] == "ok" else [""]  # a pass is too short for paragraphs
-    yield from separator
     if failures := summary["failures"]:
         main_failure = most_frequent(failures, explained)
         if main_failure["kind"] != explained:
-            yield from _counterexample(main_failure)
-            yield ""
+            yield from ("", *_story(main_failure), "")
         yield from _failure_kinds(failures)
-        yield from needs_lines(failures)
     else:
         yield from _verdict(summary)
-        yield from wrapped(_activity(summary), "  ")
-    yield from _inconclusive_seeds(summary)
+        if summary["verdict"] == "ok":
+            yield from wrapped(_activity(summary), "  ")
+        yield from _inconclusive_seeds(summary)
     yield from note_lines(summary)
     yield from _warnings(summary)
-    if not failures:  # coverage says what a pass is worth, and does not help with a failure
+    yield from notes
+    if summary["verdict"] == "ok":  # coverage says what a pass is worth
         for untested in _gaps(summary):
             yield from wrapped(untested, "  ")
-    yield from notes
-    yield from separator
-    if failures and main_failure["kind"] != explained:
-        yield _repeat_line(main_failure)
-    yield from _next_steps(summary, shell.quote(str(folder)), metrics)
+    if failures:
+        yield from needs_lines(failures, is_brief=True)
+    elif "same_faults" in summary:
+        # More seeds would repeat the faults, so a failure rate would promise too much.
+        yield describe_same_faults(summary)
+    elif summary["verdict"] == "ok":
+        # The upper end of the 95 % interval of the share of failing seeds.
+        share = 100 * summary["failing"]["interval"]["high"]
+        yield f"A bug that shows in fewer than {share:.2g}% of seeds may have been missed."
+
+
+def scenario_lines(scenario: Scenario, summary: Summary) -> list[str]:
+    """Return what the scenario leaves unchecked, for the ``notes`` of a report."""
+    return [*client_links(scenario), *campaign_assumption_lines(scenario, summary, is_brief=True)]
+
+
+def next_commands(
+    summary: Summary, folder: Path, *, metrics: bool, explained: str | None
+) -> list[str]:
+    """Return the one command to run next, after the one that repeats the story of `findings`."""
+    commands = [_next_step(summary, folder, metrics)]
+    if failures := summary["failures"]:
+        main_failure = most_frequent(failures, explained)
+        if main_failure["kind"] != explained:
+            commands.insert(0, _repeat_line(main_failure))
+    return commands
+
+
+def _next_step(summary: Summary, folder: Path, metrics: bool) -> str:
+    path = shell.quote(str(folder))
+    if failures := summary["failures"]:
+        repeatable = (failure for failure in failures if failure.get("repeats", True))
+        if any("explanation" in failure or "shrink" in failure for failure in repeatable):
+            return shell.with_trust(f"minimize:    splitbrain shrink {path}")
+        return shell.with_trust(f"after a fix: splitbrain fixed {path}")
+    command = shell.join(shell.with_mistake_option(shlex.split(summary["command"])))
+    if (seed := summary.get("inconclusive_seed")) is not None:
+        return shell.with_trust(f"see why: splitbrain run {command} --seed {seed}")
+    if "same_faults" in summary:
+        return shell.with_trust(f"generate faults: splitbrain fuzz {command} --set nemesis=auto")
+    # Nine times as many new seeds make ten times as many in all.
+    more = f"--out {path} --new {9 * summary['seeds']['done']}"
+    if not metrics:
+        more += " --no-metrics"
+    return shell.with_trust(f"more seeds: splitbrain fuzz {command} {more}")
 
 
 def first_failure_heading(failure: Summary) -> list[str]:
@@ -102,7 +165,7 @@ def first_failure_heading(failure: Summary) -> list[str]:
 
 def first_failure_lines(failure: Summary) -> Iterator[str]:
     """Yield the explanation of a campaign's first failure, and the command that repeats it."""
-    yield from _counterexample(failure)
+    yield from _story(failure)
     yield ""
     yield _repeat_line(failure)
 
@@ -129,15 +192,12 @@ def _names_within(names: Sequence[str], room: int) -> str:
 def _verdict(summary: Summary) -> Iterator[str]:
     """State the verdict of a campaign without failures, in the words of a run's report."""
     verdict = summary["verdict"]
-    label = VERDICT_LABELS[verdict]
     if verdict == "ok":
-        room = WIDTH - len(f"{label}: ")
+        room = WIDTH - len("HOLDS: ")
         detail = _names_within([*summary.get("evaluated", ())], room) or "no seed failed"
     else:
         detail = summary.get("why", "no seed failed")
-    first, *rest = wrapped(f"{label}: {detail}")
-    yield coloured(verdict, label) + first[len(label) :]
-    yield from rest
+    yield from labelled_lines(verdict, detail)
 
 
 def _activity(summary: Summary) -> str:
@@ -181,7 +241,8 @@ def _unit(check: str, rule: str) -> str:
     return next(units, f"instances of {without_module(rule)}")
 
 
-def _counterexample(failure: Summary) -> Iterator[str]:
+def _story(failure: Summary) -> Iterator[str]:
+    """Yield what happened in the first seed of a kind of failure, and its cause."""
     heading = f"seed {failure['seeds'][0]}"
     if explanation := failure.get("explanation"):
         yield from counterexample_lines(heading, Explanation.from_json(explanation))
@@ -262,33 +323,50 @@ def _unseen_events(coverage: Summary) -> list[str]:
     return unseen if len(classes) > 1 else [name.partition(".")[2] for name in unseen]
 
 
-def _next_steps(summary: Summary, folder: str, metrics: bool) -> Iterator[str]:
-    if failures := summary["failures"]:
-        repeatable = (failure for failure in failures if failure.get("repeats", True))
-        if any("explanation" in failure or "shrink" in failure for failure in repeatable):
-            yield shell.with_trust(f"minimize:    splitbrain shrink {folder}")
-        yield shell.with_trust(f"after a fix: splitbrain fixed {folder}")
-        return
-    command = shell.join(shell.with_mistake_option(shlex.split(summary["command"])))
-    if summary["verdict"] == "ok":
-        if "same_faults" in summary:
-            # More seeds would repeat the faults, so a failure rate would promise too much.
-            yield describe_same_faults(summary)
-            generating = f"splitbrain fuzz {command} --set nemesis=auto"
-            yield shell.with_trust(f"generate faults: {generating}")
-            yield f"folder:          {folder}"
-            return
-        # The upper end of the 95 % interval of the share of failing seeds.
-        share = 100 * summary["failing"]["interval"]["high"]
-        yield f"A bug that shows in fewer than {share:.2g}% of seeds may have been missed."
-        # Nine times as many new seeds make ten times as many in all.
-        more = f"--out {folder} --new {9 * summary['seeds']['done']}"
-        if not metrics:
-            more += " --no-metrics"
-        yield shell.with_trust(f"more seeds: splitbrain fuzz {command} {more}")
-        return
-    if "same_faults" in summary:
-        yield f"{describe_same_faults(summary)} Try --set nemesis=auto."
-    if (seed := summary.get("inconclusive_seed")) is not None:
-        yield shell.with_trust(f"see why: splitbrain run {command} --seed {seed}")
-    yield f"folder:  {folder}"
+def not_tried_lines(summary: Summary, *, is_brief: bool = False) -> Iterator[str]:
+    """Say which faults ``nemesis: auto`` or twins left out of a campaign without failures."""
+    # A scenario can list or draw faults of a kind that its nemesis leaves out.
+    counts = summary.get("coverage", {}).get("faults", {})
+    effective = {kind for kind, count in counts.items() if count["bit"]}  # "bit": took effect
+    lacking = {
+        kind: keys
+        for kind, keys in summary.get("auto_nemesis", {}).get("not_tried", {}).items()
+        if effective.isdisjoint(_TRIED_BY.get(kind, ()))
+    }
+    if lacking and not summary["failures"]:
+        names = [_NOT_TRIED.get(kind, kind) for kind in lacking]
+        if "clock-skew" in lacking and "clock-drift" in lacking:
+            names = ["clock", *(name for name in names if name in ("disk", "reset"))]
+        keys = dict.fromkeys(key for assumptions in lacking.values() for key in assumptions)
+        what = join_with_and([*dict.fromkeys(names)])
+        advice = "" if is_brief else f"; add assumptions {', '.join(keys)} (see docs/nemesis.md)"
+        yield f"not tried: {what} faults{advice}"
+    if summary.get("auto_nemesis", {}).get("no_permanent_crash") and not summary["failures"]:
+        yield f"not tried: {NO_PERMANENT_CRASH}"
+    # A pass with twins reads like one against any Byzantine node, but no validation was needed.
+    if "twin" in counts and not summary["failures"]:
+        yield "not tried: forged or invalid messages; a twin equivocates, but follows the protocol"
+
+
+def describe_same_faults(summary: Summary) -> str:
+    """Say that the seeds of a campaign without a nemesis did not differ in their faults."""
+    count = summary["same_faults"]
+    if count == 0:
+        return "No seed had any faults, because the scenario lists none and has no nemesis."
+    faults = "fault" if count == 1 else f"{count:,} faults"
+    return f"Every seed had the same {faults}, because the scenario has no nemesis."
+
+
+def format_seeds(group: Summary, limit: int) -> str:
+    """Format a seed count and the first ``limit`` seeds, such as ``3 seeds (5, 8, …)``."""
+    more = ", …" if group["count"] > limit else ""
+    listed = ", ".join(map(str, group["seeds"][:limit]))
+    return f"{pluralize(group['count'], 'seed')} ({listed}{more})"
+
+
+def format_crash_damage(counts: Mapping[str, int]) -> str:
+    """Say how many crashes lost data, since the others do not test how a node repairs its data."""
+    crashes = pluralize(counts["crashes"], "crash", "crashes")
+    lost = counts["lost"]
+    torn = counts["torn"]
+    return f"of {crashes} of a node with a disk, {lost:,} lost data and {torn:,} tore a write"

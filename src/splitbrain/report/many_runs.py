@@ -1,4 +1,4 @@
-"""The lines that reports on many runs share: what was evaluated, and which warnings arose."""
+"""The lines that reports on many runs share: the verdict, notes, warnings and counts."""
 
 from __future__ import annotations
 
@@ -6,23 +6,25 @@ from collections.abc import Iterator, Mapping
 from textwrap import wrap
 from typing import Any
 
-from splitbrain._runtime.text import is_repetition, pluralize
+from splitbrain._runtime.text import pluralize
+from splitbrain.report.explanation.brief import wrapped
 from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import coloured
 
 _MAX_WARNINGS = 10
 _MAX_RULES = 8
 _WIDTH = 100
+_LABELS = {"ok": "HOLDS", "violated": "VIOLATED", "unknown": "INCONCLUSIVE", "error": "ERROR"}
 
 
 def evidence_lines(summary: Mapping[str, Any], unit: str) -> Iterator[str]:
-    """Yield the lines of `overall_doubt`, the warnings, and how often each rule was evaluated.
+    """Yield the lines of `verdict_lines` and of `evaluation_lines`."""
+    yield from verdict_lines(summary, unit)
+    yield from evaluation_lines(summary, unit)
 
-    ``unit`` is the word for one run.
-    """
-    yield from overall_doubt(summary)
-    if summary.get("warnings"):
-        yield from ("", *warning_lines(summary, unit))
+
+def evaluation_lines(summary: Mapping[str, Any], unit: str) -> Iterator[str]:
+    """Yield how often each rule was evaluated. ``unit`` is the word for one run."""
     checks = {check: rules for check, rules in summary.get("evaluated", {}).items() if rules}
     if checks:
         yield ""
@@ -48,20 +50,22 @@ def warning_lines(summary: Mapping[str, Any], unit: str) -> Iterator[str]:
         yield f"and {len(warned) - _MAX_WARNINGS} more warnings, which --json lists"
 
 
-def overall_doubt(summary: Mapping[str, Any]) -> Iterator[str]:
-    """Yield why the overall verdict is unknown although some runs passed, and then the notes.
-
-    The reason is omitted if it only repeats that of one inconclusive run.
-    """
-    counts = summary["verdicts"]
-    why = summary.get("why", "")
-    is_said = any(is_repetition(reason["why"], why) for reason in summary.get("unknown", ()))
-    if summary["verdict"] == "unknown" and counts["ok"] and not is_said:
-        yield ""
-        if counts["ok"] == sum(counts.values()):
-            yield "each run is ok by itself, but an overall ok also needs the runs to test enough"
-        yield f"{coloured('unknown')}: {summary['why']}"
+def verdict_lines(summary: Mapping[str, Any], unit: str = "run") -> Iterator[str]:
+    """Yield the overall verdict of a sweep or of several seeds, with its notes and warnings."""
+    verdict, counts = summary["verdict"], summary["verdicts"]
+    yield from labelled_lines(verdict, summary["why"])
+    if verdict == "unknown" and 0 < counts["ok"] == sum(counts.values()):
+        yield "  each run is ok by itself, but an overall ok also needs the runs to test enough"
     yield from note_lines(summary)
+    for line in warning_lines(summary, unit):
+        yield from _wrapped(one_line(line), "  ")
+
+
+def labelled_lines(verdict: str, text: str) -> list[str]:
+    """Put the coloured word for a verdict before a text, as in ``HOLDS: linearizable``."""
+    label = _LABELS[verdict]
+    first, *rest = wrapped(f"{label}: {text}")
+    return [coloured(verdict, label) + first[len(label) :], *rest]
 
 
 def note_lines(result: Mapping[str, Any]) -> Iterator[str]:

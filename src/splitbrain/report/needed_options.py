@@ -15,8 +15,14 @@ Failure = Mapping[str, Any]
 _MAX_FINDINGS = 3
 
 
-def needs_lines(failures: Sequence[Failure]) -> Iterator[str]:
-    """Yield what the failures need, and then the settings that switch each option off."""
+def needs_lines(failures: Sequence[Failure], *, is_brief: bool = False) -> Iterator[str]:
+    """Yield what the failures need, and then the settings that switch each option off.
+
+    Weak evidence often points away from the bug, so ``is_brief`` leaves it out. It also keeps only
+    the first of the settings.
+    """
+    if is_brief:
+        failures = [*map(_without_weak_evidence, failures)]
     by_finding: dict[str, list[Failure]] = {}
     for failure in failures:
         if "needs" in failure:
@@ -24,7 +30,15 @@ def needs_lines(failures: Sequence[Failure]) -> Iterator[str]:
     for finding, alike in [*by_finding.items()][:_MAX_FINDINGS]:
         # The other settings of this scenario may be all that hides the bug without the option.
         yield from wrapped(f"In this scenario, {_subject(alike, len(failures))} {finding}.")
-    yield from _offers([failure["needs"] for failure in failures if "needs" in failure])
+    offers = [*_offers([failure["needs"] for failure in failures if "needs" in failure])]
+    yield from offers[:1] if is_brief else offers
+
+
+def _without_weak_evidence(failure: Failure) -> Failure:
+    needs = failure.get("needs", {})
+    strong = [option for option in needs.get("options", ()) if option["evidence"] == "strong"]
+    others = {key: value for key, value in failure.items() if key != "needs"}
+    return {**others, "needs": {**needs, "options": strong}} if strong else others
 
 
 def _subject(alike: Sequence[Failure], n_kinds: int) -> str:

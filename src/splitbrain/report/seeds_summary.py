@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from splitbrain._runtime.text import pluralize
 from splitbrain.report.assumptions import assumption_lines
-from splitbrain.report.campaign import MAX_EXPLAINED_KINDS, explanation_lines
+from splitbrain.report.campaign import MAX_EXPLAINED_KINDS
+from splitbrain.report.explanation.brief import counterexample_lines
+from splitbrain.report.explanation.model import Explanation
+from splitbrain.report.many_runs import verdict_lines
 from splitbrain.report.run_summary import replay_command, scenario_heading
 from splitbrain.report.table import coloured, table
 from splitbrain.scenarios.model import Scenario
@@ -21,15 +24,16 @@ def seeds_summary(
     results: Sequence[dict[str, Any]],
     counts: dict[str, int],
     verbose: bool = False,
+    totals: Mapping[str, Any] | None = None,
 ) -> Iterator[str]:
-    """Yield a table of the stored ``results``, an explanation per kind, and replay commands.
+    """Yield a table of the stored ``results``, a story per kind of failure, and replay commands.
 
+    ``totals`` has the overall verdict, as `Tally.to_json` returns it.
     Unless ``verbose``, a long table keeps the seeds with the worst verdicts.
     """
     yield scenario_heading(scenario)
     shown = ", ".join(f"{number} {coloured(name)}" for name, number in counts.items() if number)
     yield f"{len(results)} seeds: {shown}"
-    yield from assumption_lines(scenario, is_brief=not verbose)
     yield ""
     listed = results
     if not verbose and len(results) > _MAX_ROWS:
@@ -47,9 +51,12 @@ def seeds_summary(
     for result in violated:
         if "explanation" in result:
             first_by_kind.setdefault(result["explanation"]["kind"], result)
-    if first_by_kind:
+    for result in list(first_by_kind.values())[:MAX_EXPLAINED_KINDS]:
+        explanation = Explanation.from_json(result["explanation"])
+        yield from ("", *counterexample_lines(f"seed {result['seed']}", explanation))
+    if totals is not None:
+        yield from ("", *verdict_lines(totals, "seed"))
+    yield from assumption_lines(scenario, is_brief=not verbose)
+    if violated:
         yield ""
-    for kind, result in list(first_by_kind.items())[:MAX_EXPLAINED_KINDS]:
-        heading = f"{coloured('violated', kind)}, seed {result['seed']}:"
-        yield from explanation_lines(heading, result["explanation"], "  ")
     yield from (f"replay:   {replay_command(result)}" for result in violated[:10])

@@ -10,13 +10,10 @@ from html import escape
 from importlib import import_module
 from typing import Any
 
-from splitbrain.report.explanation import explain
-from splitbrain.report.explanation.html import explanation_html as explanation_html
-from splitbrain.scenarios.reading.environments import describe_environment
-from splitbrain.scenarios.reading.overrides import format_settings
+from splitbrain.report.explanation.model import Explanation
+from splitbrain.report.run_brief import brief_report
 from splitbrain.scenarios.runs.result import RunResult
-from splitbrain.sim import notebook_html as html
-from splitbrain.sim.units import format_duration
+from splitbrain.sim.notebook_html import render_report
 from splitbrain.views.viewer.page import page
 
 FRAME_BYTES_MAX = 3_000_000
@@ -25,30 +22,14 @@ _HEIGHT = 620
 
 
 def run_html(run: RunResult) -> str:
-    """Render a run as HTML: its timeline, any explanation, the verdicts, notes and viewer."""
-    scenario = run.scenario
-    bug = f" with seeded bug {scenario.mistake}" if scenario.mistake else ""
-    about = (
-        f"{scenario.name}, seed {run.seed}: {len(scenario.nodes)} nodes of {scenario.protocol}"
-        f"{bug}, {format_duration(run.end_us)}"
-    )
-    if scenario.drawn:
-        about += f"; drawn: {format_settings(scenario.drawn)}"
-    if scenario.environment:
-        about += f"; {describe_environment(scenario.environment)}"
-    checks = sorted(run.checks, key=lambda check: check[1].verdict != "violated")
-    rows = [[name, html.format_verdict(found.verdict), found.why] for name, found in checks]
-    explanation = explain(run)
-    return "".join(
-        (
-            f"<p><b>{escape(scenario.title)}</b><br>{escape(about)}</p>",
-            html.render_preformatted(str(run.timeline)),
-            "" if explanation is None else explanation_html(explanation),
-            html.render_table(("check", "verdict", "reason"), rows) if rows else "",
-            html.render_notes(run.notes),
-            frame(run),
-        )
-    )
+    """Render the report of ``splitbrain run``, and the viewer below it."""
+    # Unlike str(run), this has what reruns find out, because the viewer needs them anyway.
+    return render_report(brief_report(run)) + frame(run)
+
+
+def explanation_html(found: Explanation) -> str:
+    """Render the text of ``splitbrain explain``."""
+    return found._repr_html_()
 
 
 def frame(run: RunResult) -> str:

@@ -1,4 +1,4 @@
-"""Renders campaigns and sweeps as HTML tables, for a notebook."""
+"""Renders the report of a campaign and the table of a sweep, for a notebook."""
 
 from __future__ import annotations
 
@@ -6,32 +6,15 @@ from collections.abc import Mapping, Sequence
 from html import escape
 from typing import Any
 
+from splitbrain.report.campaign_brief import findings
 from splitbrain.search.campaign import sweep_text
 from splitbrain.search.campaign.sweep_table import Point
 from splitbrain.sim import notebook_html as html
 
-_MAX_ITEMS = 12
-
 
 def campaign_html(summary: Mapping[str, Any]) -> str:
-    """Render a campaign summary as HTML: seed counts by verdict and by failure kind."""
-    seeds, failing = summary["seeds"], summary["failing"]
-    facts = {
-        "scenario": summary["scenario"],
-        "seeds": f"{seeds['done']:,} ({seeds['which']})",
-        "verdicts": _counts(summary["verdicts"]),
-    }
-    if failing["interval"] is not None:
-        low, high = (f"{100 * failing['interval'][end]:.3g} %" for end in ("low", "high"))
-        facts["failing"] = f"{100 * failing['share']:.3g} %, 95 % interval {low} to {high}"
-    rows = [
-        [one["kind"], one["count"], ", ".join(map(str, one["seeds"])), one["why"]]
-        for one in summary["failures"][:_MAX_ITEMS]
-    ]
-    shown = html.render_key_value_table(facts) + html.render_notes(summary.get("notes", ()))
-    return shown + (
-        html.render_table(("failure", "count", "seeds", "reason"), rows) if rows else ""
-    )
+    """Render the report of a campaign's summary."""
+    return html.render_report(findings(summary))
 
 
 def _counts(verdicts: Mapping[str, int]) -> str:

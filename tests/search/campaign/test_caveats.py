@@ -84,5 +84,5 @@ def test_sweep_names_the_settings_of_the_first_run_with_a_caveat():
 
 def test_notebook_shows_notes_as_text():
     run = sb.run(UNCHECKED, trace=False)
-    assert run.caveats[0].text in run._repr_html_()
+    assert run.caveats[0].text in " ".join(run._repr_html_().split())
     assert "&lt;script&gt;" in render_notes(["<script>"])

@@ -301,9 +301,9 @@ class Explanation(Struct, frozen=True, kw_only=True):
 
     def _repr_html_(self) -> str:
         """Render the explanation as HTML for Jupyter notebooks."""
-        from splitbrain.report.explanation.html import explanation_html
+        from splitbrain.sim.notebook_html import render_report
 
-        return explanation_html(self)
+        return render_report([f"VIOLATED: {self.check}", *self.lines(wrap=True)])
 
 
 def remarks_on(step: Step, explanation: Explanation) -> list[str]:

@@ -171,7 +171,7 @@ def test_campaign_finds_a_lost_write_that_shrinks_and_is_fixed(as_user, monkeypa
 
     runs, begin = [], runner.begin
     monkeypatch.setattr(runner, "begin", lambda *args, **kw: runs.append(1) or begin(*args, **kw))
-    shrunk = splitbrain(suggested("shrink each kind", found) + " --runs 1")
+    shrunk = splitbrain(suggested("minimize", found) + " --runs 1")
     # Besides the candidate: the failure, with its faults listed, and two for the explanation.
     assert shrunk.exit_code == 0 and len(runs) <= 5, shrunk.output
     (test,) = as_user.folder.glob("found/minimal/*/test_minimal.py")
@@ -180,7 +180,7 @@ def test_campaign_finds_a_lost_write_that_shrinks_and_is_fixed(as_user, monkeypa
 
     as_user.write({"server.py": REGISTER.format(flags="os.O_SYNC")})
     verdict = json.loads(
-        splitbrain(suggested("verify a fix", found) + " --json --workers 1").stdout
+        splitbrain(suggested("after a fix", found) + " --json --workers 1").stdout
     )
     assert verdict["changed"] and verdict["verdict"] == "passes"
 
