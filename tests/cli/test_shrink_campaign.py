@@ -12,6 +12,7 @@ from typing import Any
 import pytest
 
 import splitbrain as sb
+from splitbrain.report.explanation.brief import counterexample_lines
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.search.campaign import explanations
 from splitbrain.search.campaign.stored_failures import seeds_by_kind
@@ -107,7 +108,8 @@ def test_a_campaign_explains_the_first_seed_of_each_kind(splitbrain: Splitbrain)
 def test_run_with_several_seeds_explains_each_kind_once(splitbrain: Splitbrain) -> None:
     done = splitbrain("run", "model/s.yaml", "--seeds", "1..2", "-q", "--out", "r")
     stored = json.loads(Path("r/counters-seed1/result.json").read_text())["explanation"]
-    first, *others = (line.strip() for line in Explanation.from_json(stored).lines())
+    story = counterexample_lines("seed 1", Explanation.from_json(stored))
+    first, *others = (line.strip() for line in story)
     shown = [line.strip() for line in done.stdout.splitlines()]
     assert shown.count(first) == 1 and all(line in shown for line in others)
 

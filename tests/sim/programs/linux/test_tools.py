@@ -179,9 +179,7 @@ def test_campaign_finds_a_lost_write_that_shrinks_and_is_fixed(as_user, monkeypa
         runpy.run_path(str(test))["test_minimal"]()
 
     as_user.write({"server.py": REGISTER.format(flags="os.O_SYNC")})
-    verdict = json.loads(
-        splitbrain(suggested("after a fix", found) + " --json --workers 1").stdout
-    )
+    verdict = json.loads(splitbrain(suggested("after a fix", found) + " --json --workers 1").stdout)
     assert verdict["changed"] and verdict["verdict"] == "passes"
 
 
