@@ -177,4 +177,4 @@ def test_a_failure_to_store_the_run_does_not_replace_its_exception(tmp_path, mon
 
 def test_a_notebook_keeps_the_line_breaks_of_the_last_output():
     page = explain(sb.run(scenario(calls_library), raises=False))._repr_html_()
-    assert '<pre style="white-space:pre-wrap">Last output:\n' in page
+    assert page.startswith('<pre style="white-space:pre;') and "Last output:\n" in page
