@@ -16,7 +16,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from copy import deepcopy
 from dataclasses import replace
-from functools import cache
+from functools import cache, partial
 from math import isfinite
 from os.path import isdir
 from pathlib import Path
@@ -49,6 +49,7 @@ from splitbrain.scenarios.reading.overrides import (
     parse_assignment,
     with_overrides,
 )
+from splitbrain.scenarios.reading.scripted_workload import read_scripted
 from splitbrain.scenarios.reading.yaml import (
     MAX_BYTES,
     MAX_DEPTH,
@@ -459,7 +460,10 @@ def _read_or_correct(written: dict[str, Any], source: Path | None) -> Scenario:
 
 def _read(written: dict[str, Any], source: Path | None) -> Scenario:
     """Build a scenario from the data of a file, completing it if it is short."""
-    data = inline_data_files(written, source)
+    return read_scripted(inline_data_files(written, source), partial(_complete, source=source))
+
+
+def _complete(data: dict[str, Any], source: Path | None) -> Scenario:
     if not is_short(data):
         return read_with_draw(data, source)
     if is_auto_from_scratch(data):

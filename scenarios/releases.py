@@ -20,7 +20,8 @@ stay. ``docs/compatibility.md`` describes each case:
 * ``raft-logs``: `Release.places_restarted_lists`
 * the checks that ``auto`` chooses: `Release.demands_service`, `Release.fits_activity_to_faults`,
   `Release.allows_for_clocks`, `Release.checks_unknown_bounds`,
-  `Release.checks_leases_under_drift`, `Release.checks_all_unknown_bounds`
+  `Release.checks_leases_under_drift`, `Release.checks_all_unknown_bounds`,
+  `Release.omits_check_of_unread_writes`
 * every check with a deadline: `Release.ends_all_losses`
 * the rule that a listed fault must have an effect: `Release.keeps_repeating_entries`
 
@@ -387,6 +388,11 @@ class Release(NamedTuple):
         Otherwise ``initial_grace`` sets the pace, a detector's bound may ignore it, the longest
         timer stretches a long outage, and the clients' first backoff is not scaled.
         """
+        return self >= (1, 2)
+
+    @property
+    def omits_check_of_unread_writes(self) -> bool:
+        """Whether ``checks: auto`` leaves out ``linearizable`` for a script that never reads."""
         return self >= (1, 2)
 
     @property

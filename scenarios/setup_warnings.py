@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from splitbrain._runtime.text import join_first, pluralize
+from splitbrain.scenarios.checks.activity_advice import refused_script_warnings
 from splitbrain.scenarios.ignored_settings import ignored_settings
 from splitbrain.scenarios.process.parameters import start_parameters
 from splitbrain.scenarios.runs.result import RunResult
@@ -24,6 +25,7 @@ def setup_warnings(run: RunResult) -> tuple[str, ...]:
     has_start = any(start_parameters(kind.protocol.cls) for kind in run.scenario.kinds)
     found = run.scenario.maker().warnings() if has_start else []
     found += (*short_timeout_warnings(run), *_dead_relay_warnings(run), *_cut_fault_warnings(run))
+    found += refused_script_warnings(run)
     return tuple(dict.fromkeys((*found, *ignored_settings(run))))
 
 

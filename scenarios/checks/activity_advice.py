@@ -2,17 +2,21 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from splitbrain._runtime.text import join_first, join_with_or
+from splitbrain.protocols.clients.messages import NOT_LEADER
 from splitbrain.protocols.commit.transactions import Transact
+from splitbrain.protocols.machines import is_read_only
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
 from splitbrain.scenarios.checks.service_limits import (
     describe_missed_leader,
     pinned_servers,
     unasked_leader,
 )
+from splitbrain.scenarios.traffic.client_processes import Directions
 from splitbrain.scenarios.traffic.workload import operations_of
 from splitbrain.sim.check.linearizable.activity import OBSERVED
 from splitbrain.sim.check.result import Result, Unknown
@@ -27,6 +31,7 @@ def with_activity_advice(run: RunResult, result: Result) -> Result:
     if not (isinstance(result, Unknown) and result.vacuous):
         return result
     advice = _on_unread_keys(run) if result.obligation == OBSERVED else _on_pinned_clients(run)
+    advice = advice or _on_script(run)
     return replace(result, why=f"{result.why}; {advice}") if advice else result
 
 
@@ -41,6 +46,24 @@ def describe_missing_activity(run: RunResult) -> str:
     if not operations or kinds.has_programs:  # a program may record operations by itself
         return ""
     return f"the scenario has no `workload`; add one that invokes {join_with_or(operations[:3])}"
+
+
+def refused_script_warnings(run: RunResult) -> Iterator[str]:
+    """Warn if every scripted write went to a server that does not lead."""
+    directed = run.cluster.get_or_create_shared_state(Directions).servers
+    writes = [run.history[n] for n in directed if not is_read_only(run.history[n].call)]
+    if writes and all(call.outcome and call.outcome.value == NOT_LEADER for call in writes):
+        yield (
+            "every scripted write was refused, because its server was not the leader. A call asks "
+            "only the server that it names; name `leader` in its place, or none"
+        )
+
+
+def _on_script(run: RunResult) -> str:
+    traffic = run.scenario.traffic
+    if traffic is None or not (traffic.calls and traffic.names_servers):
+        return ""
+    return "the script needs a write that succeeds, and then a read of that key that does"
 
 
 def _on_pinned_clients(run: RunResult) -> str:

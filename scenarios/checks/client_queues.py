@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 from splitbrain._user_warnings import warn_user
 from splitbrain.protocols.clients.session_client import SessionClient
 from splitbrain.scenarios.runs.failed_admin_operations import is_administrative
+from splitbrain.scenarios.traffic.client_processes import Directions
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -43,7 +44,11 @@ def sending_times(run: RunResult) -> dict[int, int | None]:
 
 
 def answerable_calls(run: RunResult, since_us: int) -> list[OperationRecord]:
-    """Return the calls that ended after a time or may still end, except those never sent."""
+    """Return the calls that ended after a time or may still end, except those never sent.
+
+    A call that named its server is left out too. A correct server may refuse it, or be down.
+    """
+    directed = run.cluster.get_or_create_shared_state(Directions).servers
     crashed_us = _last_crashes(run)
     sent_us = sending_times(run) if run.scenario.release.judges_end_of_recovery else {}
     answerable = []
@@ -53,7 +58,7 @@ def answerable_calls(run: RunResult, since_us: int) -> list[OperationRecord]:
         else:  # it may still end, unless its node has crashed since
             is_open_after = call.invoked_us > crashed_us.get(call.node, -1)
         is_never_sent = call.id in sent_us and sent_us[call.id] is None
-        if is_open_after and not is_never_sent and not is_administrative(call):
+        if is_open_after and not (is_never_sent or is_administrative(call) or call.id in directed):
             answerable.append(call)
     return answerable
 

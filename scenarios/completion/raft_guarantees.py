@@ -35,7 +35,8 @@ def raft_guarantees(scenario: Scenario, server: Any, conditions: Conditions) -> 
     n_nodes = len(scenario.nodes)
     yield Guarantee("replicated-log", unless=conditions.byzantine)
     stale_reads = _why_leases_may_fail(scenario, options, conditions)
-    yield Guarantee("linearizable", unless=conditions.byzantine or stale_reads)
+    only_writes = Reason.ONLY_WRITES() if scenario.never_reads else ""
+    yield Guarantee("linearizable", unless=conditions.byzantine or stale_reads or only_writes)
 
     _, longest_us = options.election_timeout_us
     slowest_us = conditions.network.slowest_us

@@ -117,6 +117,7 @@ class Reason(Enum):
         "leases rely on clocks, and {clocks}; to look for stale reads all the same, write "
         "`checks: [auto, linearizable]`"
     )
+    ONLY_WRITES = "the script never reads, so nothing tests it; add a `Get` of a written key"
     NO_MAJORITY = "a majority may be missing at the end; give the crashes a length with `for`"
     WORKLOAD = _no_bound("if the workload may change the leader or the voters", "without it")
     ELECTIONS = _no_bound("{circumstance}", "with `election_timeout: {timeouts}`")

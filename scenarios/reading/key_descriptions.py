@@ -132,7 +132,7 @@ WORKLOAD = {
 }
 
 TRAFFIC = {
-    "clients": "The number of clients, up to 9,999. Default: 1.",
+    "clients": "The number of clients, up to 9,999. Default: those that `calls` names, or else 1.",
     "loop": "A `closed` loop waits for each response; an `open` one does not. Default: `closed`.",
     "think": "In a closed loop, the pause between operations. After an operation that took no "
     "time, it is at least 10 ms, so that the clock advances. Default: 0.",
@@ -159,7 +159,8 @@ TRAFFIC = {
     "bursts": "In a closed loop, periods in which the clients think for a shorter time: "
     "`[{from: 2s, until: 5s, think: 10ms}]`.",
     "calls": "Operations at fixed times, instead of generated ones: "
-    "`[{at: 1s, client: c1, put: [k1, v1]}]`.",
+    "`[{at: 1s, client: c1, put: [k1, v1]}]`. With `server: n1` or `server: leader`, a call asks "
+    "only that server.",
     "also": "Like `calls`, but in addition to the generated operations.",
     "maelstrom": "A Maelstrom workload, which has keys of its own.",
 }

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
@@ -236,6 +236,8 @@ def _read_context(fields: Fields) -> _ParseContext:
     fields.errors += _kind_name_errors(kinds, (*(nodes or ()), *clients))
     if traffic is not None and kinds is not None:
         fields.errors += _traffic_errors(kinds, traffic)
+        if nodes is not None and kinds.serving:
+            fields.errors += _server_errors(kinds, traffic)
     context = _ParseContext(
         nodes=nodes,
         duration_us=duration_us,
@@ -379,6 +381,26 @@ def _traffic_errors(kinds: Kinds, traffic: Traffic) -> list[FieldError]:
         hint = f"it lacks {', '.join(unsupported)}"
         return [FieldError(traffic.machine, allowed, path=("traffic", "machine"), hint=hint)]
     return []
+
+
+def _server_errors(kinds: Kinds, traffic: Traffic) -> Iterator[FieldError]:
+    """Yield an error for each scripted call that names a server which its client cannot ask."""
+    if not traffic.names_servers or (roles := _roles(kinds)) is None:
+        return
+    names = (*roles, *kinds.servers)
+    leave_out = "leave this key out to let the client find a server"
+    for key in ("calls", "also"):
+        for index, call in enumerate(getattr(traffic, key)):
+            path = ("traffic", key, index, "server")
+            if call.server is None:
+                continue
+            if not issubclass(kinds.client, SessionClient):
+                allowed = "a server only if the client class derives from SessionClient"
+                yield FieldError(call.server, allowed, path=path, hint=leave_out)
+            elif call.server not in names:
+                error = unknown_name_error(call.server, names, "a role or a server")
+                hint = error.hint or leave_out
+                yield FieldError(call.server, error.allowed, path=path, hint=hint)
 
 
 def _roles(kinds: Kinds | None) -> tuple[str, ...] | None:

@@ -18,6 +18,7 @@ from splitbrain.scenarios.model import AUTO, ENVIRONMENTS, UNKNOWN_BOUND
 from splitbrain.scenarios.process.class_loading import Protocol
 from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
 from splitbrain.scenarios.process.node_kinds import NAME as KIND
+from splitbrain.scenarios.process.node_kinds import Kind, Kinds
 from splitbrain.scenarios.process.parameters import parameters_schema
 from splitbrain.scenarios.process.plugins import PATH_SCHEMA
 from splitbrain.scenarios.process.registry import PROTOCOLS
@@ -257,12 +258,13 @@ def _work_item() -> Schema:
     chosen = _mapping({"random": {"const": 1}}), _mapping({"first": {"const": "running"}})
     node = _any(_STRING, *chosen)
     optional: dict[str, Schema] = {
+        "node": node,
         "every": _ref("positive_duration"),
         "times": _integer(0, maximum=MAX_CALLS),
         "with": {"type": ["object", "null"]},
         "optional": {"type": "boolean"},
     }
-    required = {"at": _ref("duration"), "node": node, "invoke": _STRING}
+    required = {"at": _ref("duration"), "invoke": _STRING}
     item = _mapping(*(described(keys, descriptions.WORKLOAD) for keys in (required, optional)))
     return {**item, "dependentRequired": {"every": ["times"], "times": ["every"]}}
 
@@ -321,7 +323,12 @@ def _protocol_rules(protocol: Protocol) -> Schema:
     The rule allows only that protocol's parameters and operations.
     """
     chosen = {"properties": {"protocol": {"const": protocol.name}}, "required": ["protocol"]}
-    operations = {"properties": {"invoke": {"enum": list(operations_of(protocol.cls))}}}
+    operations = {
+        "properties": {"invoke": {"enum": list(operations_of(protocol.cls))}},
+        "required": ["node"],
+    }
+    if Kinds((Kind("", protocol),)).serving:  # the commands depend on its state machine
+        operations = {}
     then = {
         "parameters": _any(*_parameter_forms(protocol), _NULL),
         "workload": {"items": operations},

@@ -14,6 +14,7 @@ from typing import Any
 from splitbrain.scenarios.auto.needs import Needs
 from splitbrain.scenarios.checks.check_hints import CheckHints
 from splitbrain.scenarios.checks.parse import parse_checks
+from splitbrain.scenarios.completion.reasons import Reason
 from splitbrain.scenarios.model import AUTO, ENDS_EARLY, Completion, Omission, Scenario, split_entry
 from splitbrain.scenarios.process.node_kinds import parse_kinds
 from splitbrain.scenarios.reading.drawn_configurations import read_with_draw
@@ -58,6 +59,9 @@ def read_auto(written: Raw, source: Path | None) -> Scenario:
     omitted: list[Omission] = []
     if given.get("nemesis") != AUTO:
         data, omitted = _without_search(data, given, source)
+    if not {"calls", "also"}.isdisjoint(data.get("traffic") or ()):
+        data, unscripted = _without_checks(data, dict(_checks_beyond_script(data, source)))
+        omitted += unscripted
     data["checks"] = _merged(data["checks"], listed)
     scenario = read_with_draw(data, source)
     completion = Completion(
@@ -100,16 +104,35 @@ def _without_search(data: Raw, given: Raw, source: Path | None) -> tuple[Raw, li
     omitted = dict(_untestable_checks(draft))
     if parse_fitting(data[FITTED]).unserved:  # no other check notices such a command
         omitted.pop("progress", None)
-    unchecked = [one for one in data["checks"] if split_entry(one)[0] in omitted]
-    data["checks"] = [one for one in data["checks"] if one not in unchecked]
+    data, omissions = _without_checks(data, omitted)
     if search_us:
         ends_us = [draft.last_planned_end_us, *(item.last_us for item in draft.workload)]
+        if draft.traffic is not None:
+            ends_us += [call.at_us for call in (*draft.traffic.calls, *draft.traffic.also)]
         if isinstance(draft.nemesis, NemesisSpec):
             ends_us.append(draft.nemesis.latest_fault_end_us)
         bound_us = Needs.of(parse_checks(data["checks"])).bound_us
         data["duration"] = format_duration(max(ends_us) + bound_us + search_us)
-    names = (split_entry(one)[0] for one in unchecked)
-    return data, [Omission(name, omitted[name]) for name in names]
+    return data, omissions
+
+
+def _without_checks(data: Raw, reasons: Mapping[str, str]) -> tuple[Raw, list[Omission]]:
+    """Remove the checks that have a reason to be left out."""
+    names = [split_entry(one)[0] for one in data["checks"]]
+    kept = [one for one, name in zip(data["checks"], names, strict=True) if name not in reasons]
+    omitted = [Omission(name, reasons[name]) for name in names if name in reasons]
+    return {**data, "checks": kept}, omitted
+
+
+def _checks_beyond_script(data: Raw, source: Path | None) -> Iterator[tuple[str, str]]:
+    """Yield the checks that a file's scripted calls cannot test, with why."""
+    draft = _read_draft(data, source)
+    if draft.traffic is not None and draft.traffic.names_servers:
+        yield "progress", "a correct server may refuse a call that names it; name no server"
+    # If nothing else is checked, the run cannot hold, and this check says what it lacks.
+    has_log = any(split_entry(one)[0] == "replicated-log" for one in data["checks"])
+    if draft.never_reads and has_log:
+        yield "linearizable", Reason.ONLY_WRITES()
 
 
 def _untestable_checks(draft: Scenario) -> Iterator[tuple[str, str]]:

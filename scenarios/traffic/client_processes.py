@@ -6,6 +6,7 @@ from functools import cache
 from typing import Any
 
 from splitbrain.protocols.clients.custom_commands import client_class_for_commands
+from splitbrain.protocols.clients.directed import DirectedClient
 from splitbrain.protocols.clients.pinned import PinnedClient
 from splitbrain.protocols.clients.session_client import SessionClient
 from splitbrain.protocols.values import NodeId
@@ -14,16 +15,37 @@ from splitbrain.scenarios.traffic.spec import Traffic
 from splitbrain.sim.validation import FieldError
 
 
+class Directions:
+    """The servers that a run's scripted calls named, by operation id; see `DirectedClient`."""
+
+    def __init__(self, cluster: object) -> None:
+        self.servers: dict[int, NodeId | None] = {}
+
+
 def client_process(
-    client: type, traffic: Traffic, name: NodeId, servers: tuple[NodeId, ...]
+    client: type,
+    traffic: Traffic,
+    name: NodeId,
+    servers: tuple[NodeId, ...],
+    directions: Directions | None = None,
 ) -> Any:
     """Create the client ``name`` from the protocol's client class."""
     client_class = with_retry_budget(client, traffic.options)
     if traffic.pinned:
         client_class = _pinned(client_class)
         servers = (_pinned_server(name, servers),)
-    client_class = client_class_for_commands(client_class, traffic.commands)
-    return client_class(me=name, servers=servers, options=traffic.options)
+    parameters: dict[str, Any] = {"me": name, "servers": servers, "options": traffic.options}
+    if directions is not None:
+        client_class = _directed(client_class)
+        parameters["directions"] = directions.servers
+    return client_class_for_commands(client_class, traffic.commands)(**parameters)
+
+
+@cache
+def _directed(client: type) -> type:
+    if client is SessionClient:
+        return DirectedClient
+    return type(client.__name__, (DirectedClient, client), {"__module__": client.__module__})
 
 
 def _pinned_server(client_name: NodeId, servers: tuple[NodeId, ...]) -> NodeId:

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import fields as fields_of
 from fractions import Fraction
 from functools import partial
-from typing import Any
+from typing import Any, TypeGuard
 
 from splitbrain.protocols.clients.policy import Backoff, ClientOptions
 from splitbrain.protocols.clients.retry_budget import BudgetedOptions, RetryBudget
@@ -32,7 +32,7 @@ from splitbrain.scenarios.traffic.generators import (
     by_name,
 )
 from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic, request_parsers, workloads
-from splitbrain.scenarios.traffic.spec import COMMANDS, Burst, ScriptedCall, Traffic
+from splitbrain.scenarios.traffic.spec import COMMANDS, Burst, ScriptedCall, Traffic, count_clients
 from splitbrain.sim.links.latency_syntax import parse_latency
 from splitbrain.sim.units import parse_duration, parse_positive_duration, parse_probability
 from splitbrain.sim.validation import (
@@ -109,49 +109,71 @@ def _mix(value: object) -> tuple[tuple[str, float], ...]:
 # -- scripted calls -------------------------------------------------------------------------------
 # calls:
 #   - {at: 1.2s, client: c1, put: [k1, v1]}
-#   - {at: 1.3s, client: c2, get: k1}
+#   - {at: 1.3s, client: c2, server: leader, get: k1}
 # Shrinking converts generated traffic to this form and keeps only the necessary calls.
 
 
 def parse_calls(value: object, commands: Mapping[str, type] = COMMANDS) -> tuple[ScriptedCall, ...]:
     """Parse a list of scripted client calls, or raise FieldErrors with all validation errors."""
-    return _parse_calls({word: partial(_command, cls) for word, cls in commands.items()}, value)
+    parsers = {word: partial(_command, cls) for word, cls in commands.items()}
+    return _parse_calls(parsers, value, keys=("at", "client", "server"))
 
 
 _CommandParsers = Mapping[str, Callable[[object], Any]]
 
 
 def _parse_calls(
-    commands: _CommandParsers, value: object, client: Callable[[object], NodeId] | None = None
+    commands: _CommandParsers,
+    value: object,
+    client: Callable[[object], NodeId] | None = None,
+    keys: tuple[str, ...] = ("at", "client"),
 ) -> tuple[ScriptedCall, ...]:
     if not isinstance(value, (list, tuple)):
         raise FieldError(value, "a list of calls such as {at: 1s, client: c1, put: [k1, v1]}")
-    return parse_each(value, partial(_parse_call, commands, client or _client))
+    return parse_each(value, partial(_parse_call, commands, client or _client, keys))
 
 
 def _parse_call(
-    commands: _CommandParsers, parse_client: Callable[[object], NodeId], line: object
+    commands: _CommandParsers,
+    parse_client: Callable[[object], NodeId],
+    keys: tuple[str, ...],
+    line: object,
 ) -> ScriptedCall:
     if not isinstance(line, Mapping):
         raise FieldError(line, "a call such as {at: 1s, client: c1, put: [k1, v1]}")
-    words = [str(key) for key in line if key not in ("at", "client")]
+    words = [str(key) for key in line if key not in keys]
     if len(words) != 1:
-        raise FieldError(words, f"one command in a call: {', '.join(commands)}")
+        hint = "an entry with `invoke` belongs in the list `workload`" if "invoke" in words else ""
+        if "node" in words and "server" in keys and not hint:
+            hint = "write `server` for `node`"
+        raise FieldError(words, f"one command in a call: {', '.join(commands)}", hint=hint)
     (word,) = words
     if word not in commands:
         raise unknown_name_error(word, commands, "a command", (word,))
-    fields = Fields(line, ("at", "client", word), "a call")
+    fields = Fields(line, (*keys, word), "a call")
     at_us = fields.read_required("at", parse_duration, 'a time such as "1s"')
     client = fields.read_required("client", parse_client, "a client such as c1")
     command = fields.read_or_record_error(word, commands[word])
+    server = fields.read_optional("server", _server, None)
     fields.raise_errors()
-    return ScriptedCall(at_us, client, command)
+    return ScriptedCall(at_us, client, command, server)
+
+
+def is_client_name(value: object) -> TypeGuard[NodeId]:
+    """Return whether a value is one of c1, c2, …"""
+    return isinstance(value, str) and bool(re.fullmatch("c[1-9][0-9]{0,3}", value))
 
 
 def _client(value: object) -> NodeId:
-    if isinstance(value, str) and re.fullmatch("c[1-9][0-9]{0,3}", value):
+    if is_client_name(value):
         return value
     raise FieldError(value, "a client: c1, c2, …")
+
+
+def _server(value: object) -> str:
+    if isinstance(value, str) and value:
+        return value
+    raise FieldError(value, "a server or a role, such as n1 or leader")
 
 
 def _command(cls: type, value: object) -> Any:
@@ -172,7 +194,8 @@ def _argument(cls: type, name: str, value: object) -> object:
         duration = name.endswith("_us") and isinstance(value, str)
         return parse_as(hints_of(cls)[name], value, duration=duration)
     if not isinstance(value, (str, int, type(None))):
-        raise FieldError(value, "a string, a whole number or null")
+        hint = f'put it in quotes: "{value}"' if isinstance(value, float) else ""
+        raise FieldError(value, "a string, a whole number or null", hint=hint)
     return value
 
 
@@ -350,7 +373,11 @@ def parse_traffic(value: object, own: Machine | None = None) -> Traffic:
         keys |= {key: (key, partial(parse_calls, commands=commands)) for key in ("calls", "also")}
     given |= _parse_present(fields, keys)
     fields.errors += _inapplicable_keys({"machine": given.get("machine", "kv"), **fields.value})
-    return fields.build_or_raise_errors(lambda: Traffic(**given))
+    return fields.build_or_raise_errors(lambda: Traffic(**_with_implied_clients(given)))
+
+
+def _with_implied_clients(given: dict[str, Any]) -> dict[str, Any]:
+    return {"clients": count_clients(given.get("calls", ())) or 1, **given}
 
 
 def parse_node_traffic(value: object, callers: tuple[NodeId, ...]) -> Traffic:
@@ -379,7 +406,7 @@ def _parse_maelstrom(value: Mapping[object, object]) -> Traffic:
     scripted = partial(_parse_calls, request_parsers(workload))
     keys: Keys = {**MAELSTROM_KEYS, "calls": ("calls", scripted), "also": ("also", scripted)}
     given = _parse_present(fields, keys)
-    return fields.build_or_raise_errors(lambda: MaelstromTraffic(**given))
+    return fields.build_or_raise_errors(lambda: MaelstromTraffic(**_with_implied_clients(given)))
 
 
 def _command_source(fields: Fields, own: Machine | None) -> dict[str, Any]:

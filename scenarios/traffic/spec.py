@@ -61,11 +61,15 @@ COMMANDS: Mapping[str, type] = by_name(machines.COMMANDS)
 
 @dataclass(frozen=True, slots=True)
 class ScriptedCall:
-    """A command that ``client`` invokes at ``at_us``; it is skipped if the client is down then."""
+    """A command that ``client`` invokes at ``at_us``; it is skipped if the client is down then.
+
+    With a ``server``, which is a node or a role, the client asks no other.
+    """
 
     at_us: int
     client: NodeId
     command: Any
+    server: str | None = field(default=None, repr=False)
 
 
 def call_value(call: ScriptedCall) -> dict[str, Any]:
@@ -75,7 +79,13 @@ def call_value(call: ScriptedCall) -> dict[str, Any]:
     # A single argument is written bare, unless it would then look like a list of arguments.
     is_bare = len(arguments) == 1 and not isinstance(arguments[0], list)
     value = arguments[0] if is_bare else arguments
-    return {"at": format_duration(call.at_us), "client": call.client, word: value}
+    server = {} if call.server is None else {"server": call.server}
+    return {"at": format_duration(call.at_us), "client": call.client, **server, word: value}
+
+
+def count_clients(calls: Iterable[ScriptedCall]) -> int:
+    """Return how many clients some calls imply: three if c3 is the last one that they name."""
+    return max((int(call.client[1:]) for call in calls), default=0)
 
 
 def _plain(value: object) -> object:
@@ -98,7 +108,7 @@ class Traffic(Commands):
     """Settings for generated client load. Invalid values raise FieldErrors.
 
     Attributes:
-        clients: Number of clients, named c1, c2, …
+        clients: Number of clients, named c1, c2, … Further ones may make only calls of ``also``.
         loop: "closed" (wait for each response) or "open" (fixed arrival rate).
         think: For a closed loop, the delay between a response and the next request.
         rate: For an open loop, operations per second over all clients.
@@ -195,8 +205,8 @@ class Traffic(Commands):
                 word = type(call.command).__name__.lower()
                 allowed = f"a command of {self.workload or self.machine}: {words}"
                 yield FieldError(word, allowed, path=(key, index))
-            if int(call.client[1:]) > self.clients:  # client 3 is named "c3"
-                allowed = f"one of the {self.clients} clients; or increase `clients`"
+            if key == "calls" and count_clients([call]) > self.clients:
+                allowed = f"one of the {self.clients} clients; or leave out `clients`"
                 yield FieldError(call.client, allowed, path=(key, index, "client"))
 
     def call_value(self, call: ScriptedCall) -> dict[str, Any]:
@@ -206,7 +216,13 @@ class Traffic(Commands):
     @property
     def names(self) -> tuple[NodeId, ...]:
         """The ids of the clients."""
-        return tuple(f"c{number}" for number in range(1, self.clients + 1))
+        count = max(self.clients, count_clients(self.also))
+        return tuple(f"c{number}" for number in range(1, count + 1))
+
+    @property
+    def names_servers(self) -> bool:
+        """Whether some scripted call names the server to ask."""
+        return any(call.server for call in (*self.calls, *self.also))
 
 
 T = TypeVar("T", bound=Traffic)

@@ -48,8 +48,11 @@ def operation_class(kinds: Kinds, name: object, node: NodeId | None = None) -> t
     if not isinstance(name, str) or name not in known:
         whose = " or ".join(dict.fromkeys(cls.__name__ for cls in classes))
         error = unknown_name_error(name, known, f"an operation of {whose}")
-        is_command = str(name).lower() in COMMANDS and not error.hint
-        hint = "this is a client command; put it under traffic" if is_command else error.hint
+        hint = error.hint
+        if str(name).lower() in COMMANDS and not hint:
+            hint = "this is a client's command, for a protocol that serves clients, such as raft"
+            if kinds.serving:
+                hint = "this is a client's command; put it under `traffic.calls`"
         raise FieldError(name, error.allowed, hint=hint)
     return known[name]
 
@@ -95,12 +98,7 @@ def _parse_item(
     if not isinstance(value, Mapping):
         raise FieldError(value, _ITEM)
     fields = Fields(value, _KEYS, "a workload entry")
-    parse_time = partial(parse_time_in_run, run_us=duration_us)
-    at_us = fields.read_required("at", parse_time, 'a time such as "1s"')
-    every_us = fields.read_optional("every", parse_positive_duration, 0)
-    min_times = 0 if value.get("optional") is True else 1
-    parse_times = partial(parse_integer, minimum=min_times, maximum=MAX_CALLS)
-    times = fields.read_optional("times", parse_times, 1)
+    at_us, every_us, times = _read_times(fields, duration_us)
     target: WorkloadTarget | None = fields.read_required(
         "node", parse_node, "a node or {random: 1}"
     )
@@ -130,6 +128,32 @@ def _parse_item(
         optional=optional,
         is_at_first_running=value["node"] == FIRST_RUNNING,
     )
+
+
+def parse_command_entry(
+    value: Mapping[str, object],
+    command: type,
+    parse_node: Callable[[object], str],
+    duration_us: int | None,
+) -> WorkItem:
+    """Parse a workload entry that invokes a client's ``command``, or raise FieldErrors."""
+    fields = Fields(value, (key for key in _KEYS if key != "optional"), "a client's call")
+    at_us, every_us, times = _read_times(fields, duration_us)
+    node = fields.read_optional("node", parse_node, None)
+    arguments = _read_arguments(fields, command, None)
+    _check_times(fields, at_us, every_us, times, duration_us)
+    fields.raise_errors()
+    return WorkItem(at_us, command.__name__, arguments, node, every_us, times)
+
+
+def _read_times(fields: Fields, duration_us: int | None) -> tuple[int, int, int]:
+    """Parse ``at``, ``every`` and ``times``, recording errors in ``fields``."""
+    parse_time = partial(parse_time_in_run, run_us=duration_us)
+    at_us = fields.read_required("at", parse_time, 'a time such as "1s"')
+    every_us = fields.read_optional("every", parse_positive_duration, 0)
+    min_times = 0 if fields.value.get("optional") is True else 1
+    parse_times = partial(parse_integer, minimum=min_times, maximum=MAX_CALLS)
+    return at_us, every_us, fields.read_optional("times", parse_times, 1)
 
 
 def _parse_node(

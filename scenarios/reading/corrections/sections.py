@@ -81,7 +81,7 @@ def _correct_node_count(draft: Draft) -> None:
 
 
 def _correct_activity(draft: Draft) -> None:
-    """Correct ``traffic: true``, and clients that are described under another key."""
+    """Correct ``traffic: true``, a list there, and clients that are described under another key."""
     data, kinds = draft.data, draft.kinds
     if kinds is None or not kinds.serving:
         return
@@ -90,6 +90,18 @@ def _correct_activity(draft: Draft) -> None:
         allowed = "a mapping such as {clients: 3, think: 100ms}"
         hint = "for the default clients, write `traffic: {}`"
         draft.add(FieldError(True, allowed, path=draft.origin_of(("traffic",)), hint=hint))
+    if isinstance(calls := data.get("traffic"), list) and calls:
+        is_workload = all(isinstance(call, Mapping) and "invoke" in call for call in calls)
+        path = draft.origin_of(("traffic",))
+        if is_workload and "workload" not in data:
+            data["workload"] = data.pop("traffic")
+            draft.note_origin(("workload",), path)
+            hint = "for calls at fixed times, name this key `workload`"
+        else:
+            data["traffic"] = {"calls": calls}
+            draft.note_origin(("traffic", "calls"), path)
+            hint = f"write `traffic: {format_flow(data['traffic'])}`"
+        draft.add(FieldError(calls, "a mapping such as {clients: 3}", path=path, hint=hint))
     for key in ("workload", "clients"):
         given = data.get(key)
         if not isinstance(given, Mapping) or "traffic" in data:

@@ -75,6 +75,7 @@ WITH_FOR = {"faults.0.for": "1s"}
 PUBLISH = {"at": "1s", "node": "n1", "invoke": "Publish", "with": {"rumor": "news"}}
 WRITE = {"at": "1s", "node": "n1", "invoke": "Transact", "with": {"write": {"n2/x": 1}}}
 READ = {"at": "2s", "node": "n1", "invoke": "Transact", "with": {"read": ["n2/x"]}}
+PUT = {"at": "1s", "node": "leader", "invoke": "Put", "with": {"key": "x", "value": 1}}
 TRANSFER = {"at": "1s", "node": "leader", "invoke": "TransferLeadership", "with": {"to": "n2"}}
 OUTAGE = {"at": "5s", "for": "30s", "crash": "n2"}
 PINNED = {"traffic": {"clients": 5, "think": "100ms", "pinned": True}}
@@ -155,6 +156,11 @@ CASES = {
     Reason.LOST_SOURCE: gossip(
         {"workload": [PUBLISH], "faults": [{"at": "1100ms", "crash": "n1"}]},
         {"workload.0.node": "n2"},
+    ),
+    Reason.ONLY_WRITES: raft(
+        {"workload": [PUT]},
+        {"workload": [PUT, {**PUT, "invoke": "Get", "with": {"key": "x"}, "at": "2s"}]},
+        "linearizable",
     ),
     Reason.LEASES: raft(
         {"parameters": {"reads": "lease", "clock_drift_ppm": 100}, "clocks": {"n1": {"ppm": 900}}},

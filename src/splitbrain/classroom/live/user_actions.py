@@ -282,6 +282,9 @@ def _call(act: Line, scene: ActionContext) -> tuple[Scenario, str]:
     updated = edit_scenario(scene.scenario, {"traffic": traffic})
     assert updated.traffic is not None
     call = getattr(updated.traffic, key)[-1]
+    if call.client not in (names := scene.scenario.traffic.names) and names:
+        # A further client would have existed from the start, and so change what has happened.
+        raise FieldError(call.client, f"one of the {len(names)} clients", path=("client",))
     return updated, f"{call.client} calls {call.command!r} at {scene.at}"
 
 
@@ -292,6 +295,9 @@ def _invoke(act: Line, scene: ActionContext) -> tuple[Scenario, str]:
     if isinstance(line.get("with"), str):
         line["with"] = parse_assignment(f"with={line['with']}")[1]
     updated = edit_scenario(scene.scenario, {"workload": [*(raw.get("workload") or ()), line]})
+    if len(updated.workload) == len(scene.scenario.workload):  # it would need a further client
+        hint = "a client's command is an action such as {client: c1, get: k1}"
+        raise FieldError(act["invoke"], "an operation of the nodes", path=("invoke",), hint=hint)
     given = ", ".join(f"{k}={v!r}" for k, v in updated.workload[-1].arguments.items())
     where = updated.workload[-1].node or updated.workload[-1].role or "a random node"
     return updated, f"{updated.workload[-1].invoke}({given}) is called at {where} at {scene.at}"
