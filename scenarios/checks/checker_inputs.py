@@ -175,6 +175,33 @@ def pair_records(
     return records
 
 
+def find_missed_crashes(run: RunResult) -> list[Pair]:
+    """Return the pairs whose monitor is running at the end, and trusts a target that is down.
+
+    Only declared detectors count: a node that merely emits ``Suspect`` may watch just a few peers.
+    """
+    lasting = [stop for stop in collect_stops(run.cluster.lifecycle) if stop.until_us is None]
+    crashed = {stop.node for stop in lasting if stop.kind == "crash"}
+    if not crashed:
+        return []
+    stopped = {stop.node for stop in lasting}
+    changes = _changes(run)
+    resets = _resets_by_monitor(run, run.stream) if changes else {}
+
+    def is_suspected(pair: Pair) -> bool:
+        outputs = [*changes.get(pair, ()), *resets.get(pair[1], ())]
+        return bool(outputs) and max(outputs).is_suspected
+
+    return [
+        (name, monitor, target)
+        for name, monitors in _monitors_by_detector(run, changes).items()
+        for monitor in monitors
+        if monitor not in stopped and name in _detectors(run.cluster.nodes[monitor].process)
+        for target in _monitored(run, run.cluster.nodes[monitor].process, name, warns=False)
+        if target in crashed and not is_suspected((name, monitor, target))
+    ]
+
+
 def _monitors_by_detector(run: RunResult, changes: Iterable[Pair]) -> dict[str, list[NodeId]]:
     """Map each detector to the non-Byzantine nodes of the node kinds that run it."""
     # Clients are in no kind, so they all have the kind None.
@@ -207,10 +234,12 @@ def boot_times(run: RunResult) -> dict[NodeId, tuple[int, ...]]:
     return boots
 
 
-def _monitored(run: RunResult, process: Any, detector: str) -> Sequence[NodeId]:
+def _monitored(
+    run: RunResult, process: Any, detector: str, *, warns: bool = True
+) -> Sequence[NodeId]:
     """Return the nodes that a detector must monitor; by default, all of them."""
     host = _detectors(process, intercepted=True).get(detector, process)
-    nodes = _declared_targets(host)
+    nodes = _declared_targets(host, warns)
     if nodes is None:
         nodes = _configured_targets(host)
     if nodes is None:
@@ -219,7 +248,7 @@ def _monitored(run: RunResult, process: Any, detector: str) -> Sequence[NodeId]:
     return known if isinstance(nodes, tuple) else sorted(known)
 
 
-def _declared_targets(host: Any) -> Any:
+def _declared_targets(host: Any, warns: bool) -> Any:
     """Return the value of a declared ``monitors``, or of a state field of that name, or None."""
     cls = type(host)
     nodes = field_of(host, "monitors")
@@ -227,10 +256,11 @@ def _declared_targets(host: Any) -> Any:
         return (nodes,) if isinstance(nodes, str) else nodes
     if "monitors" not in spec_of(cls).fields or not (nodes and isinstance(nodes, _COLLECTIONS)):
         return None
-    warn_user(
-        f"{cls.__name__}.monitors is state, so a peer that it drops need not be detected. Make it "
-        'a parameter, or confirm this with @sb.contract(monitors="monitors")'
-    )
+    if warns:
+        warn_user(
+            f"{cls.__name__}.monitors is state, so a peer that it drops need not be detected. Make "
+            'it a parameter, or confirm this with @sb.contract(monitors="monitors")'
+        )
     return nodes
 
 

@@ -51,9 +51,14 @@ def describe_idle_faults(scenario: Scenario, idle: Sequence[Usage]) -> str:
 
 
 def _describe(idle: Sequence[Usage]) -> str:
-    faults = [describe(usage.fault) + usage.trigger_status_suffix for usage in idle]
+    faults = [describe(usage.fault) + usage.trigger_status_suffix + _why(usage) for usage in idle]
     which = "a fault" if len(idle) == 1 else f"{len(idle):,} faults"
     return f"{which} had no effect: {join_first(faults, 2, '; ')}"
+
+
+def _why(idle: Usage) -> str:
+    has_cut_links = bool(idle.groups or idle.blocked)
+    return " (no message for a running node reached the cut)" if has_cut_links else ""
 
 
 def _entry_index(scenario: Scenario, fault: Fault) -> int | None:

@@ -100,7 +100,7 @@ def test_membership_requests_are_listed_with_their_outcomes():
     texts = said("hunt-joint-majorities")
     cut_off, accepted = (text for text in texts if text.startswith("ChangeMembership"))
     assert "unknown outcome" in cut_off and "AddVoter(n4)" in accepted
-    assert texts[-1] == "the voters become n1–n5"
+    assert texts[-2:] == ["the voters become n1–n5", accepted]
 
 
 @sb.observation

@@ -10,6 +10,11 @@ from splitbrain.protocols.commit.two_phase import TwoPhaseCommit
 from splitbrain.report.number_format import duration
 from splitbrain.report.run_timeline import fault_words
 from splitbrain.report.run_timeline.record import record_run
+from splitbrain.views.plots.run_details import LazyDetails
+from splitbrain.views.plots.silence import most_telling_silences
+from splitbrain.views.plots.single_run_results import view
+from splitbrain.views.plots.stored_plots import choose_plots
+from splitbrain.views.plots.suspicion_data import shown_suspicions
 from splitbrain.views.viewer.page_data import page_data
 from splitbrain.views.viewer.run_loading import source_of
 from tests.report.generated_runs import TEXTBOOK, shown_at
@@ -454,3 +459,102 @@ def test_exit_of_a_program_is_no_crash(tmp_path, monkeypatch, trace):
 def test_timeline_says_when_crashes_leave_no_majority(crashed, expected):
     run = run_of(RAFT, faults=[{"at": "1s", "for": "1s", "crash": crashed}])
     assert texts(run, "majority") == expected
+
+
+def change(at, node, *changes):
+    return {"at": at, "node": node, "invoke": "ChangeMembership", "with": {"changes": [*changes]}}
+
+
+def dated(run, *kinds):
+    return [(one.from_us // 1000, one.text) for one in run.timeline.entries if one.kind in kinds]
+
+
+SOLE_VOTER = RAFT | {"parameters": {"voters": ["n1"], "catch_up_rounds": 0}}
+
+
+def test_new_voter_counts_from_when_the_leader_appends_it():
+    faults = [{"at": "0s", "until": "2s", "crash": "n2"}]
+    run = run_of(SOLE_VOTER, workload=[change("1s", "n1", {"add": "n2"})], faults=faults)
+    assert dated(run, "membership", "majority") == [
+        (1000, "the voters become n1, n2"),
+        (1000, "no majority is up and connected for 1s"),
+    ]
+    assert LazyDetails(record_run(run))().voters == [(0, "n1"), (1_000_000, "n1, n2")]
+
+
+def test_joint_configuration_is_listed_only_if_a_fault_is_in_its_way():
+    workload = [change("1s", "n1", {"add": "n2"}, {"add": "n3"})]
+    assert texts(run_of(SOLE_VOTER, workload=workload), "membership") == ["the voters become n1–n3"]
+    run = run_of(SOLE_VOTER, workload=workload, faults=[{"at": "0s", "crash": ["n2", "n3"]}])
+    assert texts(run, "membership", "majority") == [
+        "the voters become n1–n3 jointly with n1",
+        "no majority is up and connected until the end",
+    ]
+
+
+def test_voters_change_back_if_the_next_leader_lacks_the_configuration():
+    run = run_of(
+        RAFT,
+        nodes=4,
+        parameters={"voters": ["n1", "n2", "n3"], "catch_up_rounds": 0},
+        workload=[change("1001ms", "leader", {"add": "n4"})],
+        faults=[{"at": "1s", "partition": {"isolate": "leader"}}],
+    )
+    _, (elected_ms, _), *_ = dated(run, "leader")
+    assert dated(run, "membership", "majority") == [
+        (1001, "the voters become n1–n4"),
+        (elected_ms, "the voters become n1–n3"),
+    ]
+
+
+@pytest.mark.parametrize(("name", "src", "dst"), [("Ack", "n3", "n1"), ("Decide", "n1", "n3")])
+def test_resend_that_repairs_a_lost_message_has_a_line(name, src, dst):
+    faults = [{"at": "1s", "message": {"from": src, "to": dst}, "does": "drop", "type": name}]
+    run = run_of(COMMIT, faults=faults, parameters={"resend": "100ms"})
+    assert dated(run, "loss")[-1] == (1140, "n1 resends Decide to n3")
+
+
+def test_failed_requests_are_counted_at_start_up_and_in_an_outage():
+    traffic = {"clients": 2, "think": "10ms", "client": {"timeout": "100ms", "attempts": 1}}
+    run = run_of(RAFT, traffic=traffic, duration="1500ms", faults=[{"at": "1s", "restart": "all"}])
+    lines = texts(run, "outage")
+    counts = re.findall(r"(\d+) (?:failed|unknown)", " ".join(lines))
+    assert len(lines) == 2 and "pending" not in " ".join(lines)
+    assert sum(map(int, counts)) == sum(
+        one.outcome.kind != "ok" for one in run.history if one.outcome
+    )
+
+
+@pytest.mark.parametrize("nodes", [["n1", "n2", "n3"], ["n1", "n3"]])
+def test_monitor_that_misses_a_crash_is_named_and_plotted(nodes):
+    faults = [{"at": "10s", "clock_step": "n1", "by": "10s"}, {"at": "14s", "crash": "n3"}]
+    run = run_of({"protocol": "phi-accrual", "nodes": nodes, "duration": "20s", "faults": faults})
+    assert texts(run)[-1] == "n1 still trusts n3, 6s after the crash"
+    assert plotted_pairs(run) == [("n1", "n3")]
+
+
+def test_monitor_that_detects_a_crash_very_late_has_its_own_line_and_is_plotted():
+    faults = [{"at": "10s", "clock_step": "n2", "by": "10s"}, {"at": "14s", "crash": "n3"}]
+    run = run_of({"protocol": "phi-accrual", "nodes": 3, "duration": "60s", "faults": faults})
+    assert texts(run)[-2:] == ["n1 suspects n3, who is down", "n2 suspects n3, who is down"]
+    assert plotted_pairs(run) == [("n2", "n3")]
+
+
+def plotted_pairs(run):
+    shown = view(run)
+    crash_only = [one for one in shown_suspicions(shown) if one.target == "n3"]
+    return [*most_telling_silences(shown, crash_only)]
+
+
+def test_node_that_does_not_monitor_a_crashed_one_is_not_said_to_trust_it():
+    scenario = {"protocol": "heartbeat", "nodes": 3, "topology": "star", "duration": "10s"}
+    run = run_of(scenario, faults=[{"at": "2s", "crash": "n3"}])
+    assert texts(run, "suspicion") == ["n1 suspects n3, who is down"]
+
+
+def test_cut_between_two_heartbeats_says_why_it_had_no_effect_and_plots_the_silences():
+    faults = [{"at": "5s", "for": "1ms", "partition": {"isolate": "n1"}}]
+    scenario = {"protocol": "heartbeat", "nodes": 2, "faults": faults, "checks": "auto"}
+    run = run_of(scenario)
+    assert "no message for a running node reached the cut" in run.verdict.why
+    assert choose_plots(view(run)).kinds[0] == "suspicion"

@@ -118,6 +118,7 @@ def test_crash_of_another_node_than_the_one_that_took_the_step_comes_first():
         ({"partition": [["n1"]]}, "partition: n1 | n2, n3"),
         ({"partition": {"from": "n1", "to": ["n2", "n3"]}}, "nothing gets from n1 to n2, n3"),
         ({"partition": {"from": "n1", "to": "all"}}, "nothing gets from n1 to n2, n3"),
+        ({"partition": {"from": "all", "to": "n1"}}, "nothing gets from n2, n3 to n1"),
         ({"partition": {"from": "n1", "to": "n1"}}, "nothing gets from n1 to itself"),
         ({"fire": "n1", "type": "Timeout"}, "n1 times out early (Timeout)"),
         ({"fire": ["n1", "n2"], "type": "Timeout"}, "n1, n2 time out early (Timeout)"),

@@ -1,6 +1,7 @@
 """Sentences about failure detectors."""
 
 import re
+from itertools import product
 from math import inf
 
 from tests.report.timeline_oracle.sentences import TIME, is_span, nodes, sentence
@@ -182,6 +183,23 @@ def trust(run, line, pairs, is_down):
     check_pairs(
         pairs, [row for row in rows if run.is_down(row["peer"], row["step"]) == bool(is_down)]
     )
+
+
+@sentence(r"([^;]* still trusts? [^;]*), SPAN after the crash(?: \((\w+)\))?")
+def missed_crash(run, line, pairs, since, name):
+    end = {"id": len(run.events)}
+    down = {node for node in run.servers if run.is_down(node, end)}
+    rows = []
+    for node, peer in product(run.servers - down, down):
+        fields = {"node": node, "peer": peer} | ({"detector": name} if name else {})
+        suspected = [one["step"]["id"] for one in run.observed("Suspect", **fields)]
+        cleared = [one["step"]["id"] for one in run.observed("Trust", **fields)]
+        cleared += [one["id"] for one in run.of_kind("start") if one["node"] == node]
+        if max(suspected, default=-1) < max(cleared):
+            rows.append(fields)
+    peers = {row["peer"] for row in check_pairs(pairs.replace(" still ", " "), rows)}
+    crashes = {one["node"]: one["t"] for one in run.of_kind("crash")}
+    assert is_span(since, [run.now - crashes[peer] for peer in peers])
 
 
 @sentence(r"NODES \w+ trusted again")

@@ -48,6 +48,17 @@ def partition(run, line, one, other, length):
         assert any(is_span(length, [b["t"] - a["t"]]) for a, b in pairs)
 
 
+@sentence(r"nothing gets from NODES to NODES(?:, for SPAN)?")
+def one_way_partition(run, line, senders, receivers, length):
+    said = {(a, b) for a in nodes(senders) for b in nodes(receivers) if a != b}
+    assert ({a for a, _ in said}, {b for _, b in said}) == (nodes(senders), nodes(receivers))
+    cuts = [event["cut"] for event in run.of_kind("fault", line) if "cut" in event]
+    assert any(
+        said == {(a, b) for src, dst in cut for a in src for b in dst if a != b} for cut in cuts
+    )
+    check_roles(run, line, f"{senders} {receivers}")
+
+
 @sentence(r"the partition(?: that began at SPAN)? heals")
 def heal(run, line, since):
     healed = {event["fault"] for event in run.of_kind("heal", line)}
@@ -87,6 +98,11 @@ def lossy_link(run, line, names, length):
         assert is_span(length, [run.of_kind("heal")[0]["t"] - fault["t"]])
 
 
+@sentence(r"(the clock of n\d jumps \w+ ahead)")
+def clock_step(run, line, words):
+    assert any(words in one["text"] for one in run.of_kind("fault", line))
+
+
 @sentence(r"the link fault ends")
 def end_of_lossy_link(run, line):
     assert any("100% lost" in one["text"] for one in run.of_kind("heal", line))
@@ -106,14 +122,20 @@ def lost_majority(run, line, lasting):
                 up.discard(event["node"])
             elif event["t"] <= at_us and event["kind"] in ("recover", "resume"):
                 up |= {event["node"]} & run.servers
-        reached = (
-            [b for b in up if a == b or not (run.is_cut(a, b, at_us) or run.is_cut(b, a, at_us))]
-            for a in up
-        )
-        return any(2 * len(peers) > len(run.servers) for peers in reached)
+        for a in up:
+            peers = {
+                b for b in up if a == b or not (run.is_cut(a, b, at_us) or run.is_cut(b, a, at_us))
+            }
+            sides = [side for side in run.voters(a, at_us) if side]
+            if any(a in side for side in sides) and all(
+                2 * len(peers & side) > len(side) for side in sides
+            ):
+                return True
+        return False
 
     assert not has_majority(line.from_us) and not has_majority(line.to_us)
     if line.from_us == line.to_us and lasting.startswith(" for "):
         repairs = [e["t"] for e in run.events if e["kind"] in ("heal", "recover", "resume")]
+        repairs = sorted(repairs + [event["t"] for event in run.reconfigurations()])
         ends = [at for at in repairs if at > line.from_us and has_majority(at)]
         assert not ends or is_span(lasting.removeprefix(" for "), [ends[0] - line.from_us])

@@ -62,6 +62,15 @@ class KnownRun:
             before, states = states, states | {event["node"]: new}
             yield event, before, states
 
+    def reconfigurations(self):
+        return [event for event in self.events if "configurations" in event.get("delta", ())]
+
+    def voters(self, node, at):
+        """Return the incoming and the outgoing voters of the newest configuration in a log."""
+        own = [one for one in self.reconfigurations() if one["node"] == node and one["t"] <= at]
+        _, newest = own[-1]["delta"]["configurations"][-1]
+        return {*newest["voters"]}, {*newest["voters_outgoing"]}
+
     def entered(self, role, line=None):
         return [
             (event, after)

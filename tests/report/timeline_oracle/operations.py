@@ -115,19 +115,43 @@ def assert_lengths(lasting, periods):
         assert any(end == inf for _, end in periods)
 
 
-@sentence(r"no (\w+)(?: at NODES)? succeedsLASTING(?: \((\d+) times\))?" + IDLE + UNASKED)
-def outage(run, line, name, names, lasting, times, idle, unasked):
+def check_errors(run, periods, times, counts):
+    """Check the requests that failed, or have an unknown outcome, in one of some periods."""
+    said = [int(count or 0) for count in counts]
+    found = [
+        [
+            sum(
+                one.get("outcome") == kind and start <= one["t"] <= one["end"] <= end
+                for one in run.replies()
+            )
+            for kind in ("fail", "info")
+        ]
+        for start, end in periods
+    ]
+    if any(said) and int(times or 1) == 1:
+        assert said in found
+    elif any(said):
+        assert all(n <= int(times) * max(column) for n, *column in zip(said, *found, strict=True))
+
+
+COUNTS = r"(?: \((?:(\d+) times)?(?:, )?(?:(\d+) failed)?(?:, )?(?:(\d+) unknown)?\))?"
+
+
+@sentence(r"no (\w+)(?: at NODES)? succeedsLASTING" + COUNTS + IDLE + UNASKED)
+def outage(run, line, name, names, lasting, times, failed, unknown, idle, unasked):
     if unasked:
         last_pending = max(one.get("lost", one["end"]) for one in run.replies())
         assert is_span(unasked, [run.now - last_pending])
     periods = silences(line, requests(run, name, names))
     assert_lengths(lasting, mostly_idle(run, periods) if idle else periods)
+    check_errors(run, periods, times, (failed, unknown))
     assert int(times or 1) <= len({start for start, _ in periods})
 
 
-@sentence(r"(\d+) outagesLASTING" + IDLE)
-def counted_outages(run, line, count, lasting, idle):
+@sentence(r"(\d+) outagesLASTING" + COUNTS + IDLE + UNASKED)
+def counted_outages(run, line, count, lasting, _, failed, unknown, idle, unasked):
     periods = silences(line, run.replies())
+    check_errors(run, periods, count, (failed, unknown))
     assert_lengths(lasting, mostly_idle(run, periods) if idle else periods)
     assert int(count) <= len({start for start, _ in periods})
 

@@ -200,3 +200,26 @@ def catch_up(run, line, names, count):
         and after[event["node"]]["commit_index"] > before[event["node"]]["commit_index"]
     }
     assert nodes(names) <= advanced.keys() and int(count or 1) <= max(advanced.values())
+
+
+@sentence(r"(n\d)(?: \(leader\))? is asked to ([^;]*)")
+def membership_request(run, line, node, clauses):
+    calls = [one["value"] for one in run.of_kind("operation", line) if one["node"] == node]
+    assert nodes(clauses) in [{one["node"] for one in call.get("changes", ())} for call in calls]
+
+
+@sentence(r"(?:\d+ membership changes; )?the voters become NODES(?: jointly with NODES)?")
+def voters_in_force(run, line, voters, outgoing):
+    """The leader with the highest term uses these voters from the line's time on."""
+
+    def in_force(at):
+        won = [
+            (s[e["node"]]["current_term"], e["node"])
+            for e, s in run.entered("leader")
+            if e["t"] <= at
+        ]
+        return run.voters(max(won)[1], at)
+
+    assert (
+        in_force(line.to_us - 1) != in_force(line.to_us) == (nodes(voters), nodes(outgoing or ""))
+    )

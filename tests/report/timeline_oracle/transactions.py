@@ -201,3 +201,28 @@ def prompt_learner(run, line, names, name, outcome):
     ends = [end for _, end in run.doubts(name) if end and end["commit"] == (outcome == "committed")]
     assert nodes(names) <= who(within(line, ends))
     assert who(vote for vote, _ in run.doubts(name)) - nodes(names)
+
+
+@sentence(
+    r"(?:the next )?(\w+)(?: message)? from (n\d) to (n\d) is lost(?:, but it reaches NODES)?"
+)
+def lost_message(run, line, name, src, dst, reached):
+    if line.text.startswith("the next"):
+        assert any(line.text in one["text"] for one in run.of_kind("fault", line))
+        return
+    drops = run.of_kind("drop", line)
+    (drop,) = [e for e in drops if (e["value"]["$"], e["src"], e["node"]) == (name, src, dst)]
+    assert nodes(reached or "") == who(
+        e for e in run.of_kind("message") if e["cause"] == drop["cause"]
+    )
+
+
+@sentence(r"(n\d) resends (\w+) to NODES")
+def resend(run, line, node, name, receivers):
+    def sends(events):
+        own = (one for event in events if event["node"] == node for one in event.get("effects", ()))
+        return [one for one in own if "send" in one and one["value"]["$"] == name]
+
+    earlier = sends(event for event in run.events if event["t"] < line.from_us)
+    repeated = [one for one in sends(run.of_kind("timer", line)) if one in earlier]
+    assert nodes(receivers) <= {one["send"] for one in repeated}

@@ -64,9 +64,9 @@ def test_a_monitor_has_no_silence_while_it_is_down():
     assert sorted(peaks(axes))[-2:] == [1, 5]
 
 
-def test_a_run_without_suspicions_keeps_its_first_plot_and_shows_the_closest_call():
+def test_a_run_without_suspicions_shows_the_closest_call_first():
     run = sb.run(SCENARIO, faults=[{**DEAF, "for": "1s"}])
-    assert choose_plots(view(run)).kinds == ["spacetime", "suspicion"]
+    assert choose_plots(view(run)).kinds == ["suspicion", "spacetime"]
     silence, rows = default_figure(run, "suspicion").axes
     assert (silence.get_ylabel(), max(peaks(silence))) == ("time since n3\nheard n2, s", 2)
     assert row_labels(rows) == ["no suspicion"]

@@ -269,7 +269,11 @@ def _describe_fault(usage: Usage, name: Callable[[Sequence[str]], str]) -> str:
         senders = [node for nodes, _ in usage.blocked for node in nodes]
         _, unreachable = usage.blocked[0]
         receivers = [node for node in unreachable if [node] != senders]
-        return f"nothing gets from {name(senders)} to {name(receivers) if receivers else 'itself'}"
+        if not receivers:
+            return f"nothing gets from {name(senders)} to itself"
+        # Among several receivers, each is also cut off from the others, and so is a sender.
+        senders = [node for node in senders if [node] != receivers]
+        return f"nothing gets from {name(senders)} to {name(receivers)}"
     if isinstance(fault, f.Fire) and fault.type and not fault.skip and usage.targets:
         times_out = "times out" if len(usage.targets) == 1 else "time out"
         return f"{format_nodes(usage.targets)} {times_out} early ({fault.type})"

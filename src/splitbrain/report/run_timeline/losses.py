@@ -1,12 +1,14 @@
 """The messages that a brief link fault dropped, as facts.
 
 A fault that drops only a few messages is usually aimed at them, as at the decision of a two-phase
-commit. Its own line gives only the link.
+commit. Its own line gives only the link. In a run of transactions, nothing else would show the
+retransmission that repairs such a loss, so it gets a line too.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from itertools import islice
 from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime.text import pluralize
@@ -49,6 +51,8 @@ def loss_facts(record: RunRecord) -> Iterator[Fact]:
         (event for event in effects if event["kind"] == "message"),
         lambda event: (event["cause"], value_type_name(event.get("value"))),
     )
+    if record.facts.transactions:
+        yield from _resend_facts(record, drops)
     began_us = {fault.index: fault.began_us for fault in record.faults}
     for send, lost in by_send.items():
         _, name = send
@@ -60,6 +64,37 @@ def loss_facts(record: RunRecord) -> Iterator[Fact]:
         elif all(_is_told_by_fault(drop, began_us) for drop in lost):
             continue
         yield Fact(lost[0]["t"], "loss", _describe_losses, receivers, text, key=send, is_minor=True)
+
+
+def _resend_facts(record: RunRecord, drops: Sequence[Mapping[str, Any]]) -> Iterator[Fact]:
+    """Yield the first timer after each loss that repeats the message, or the request for it."""
+    senders = record.events({drop["cause"] for drop in drops} - {None})
+    timers = [event for event in record.events_with(b'"kind":"timer"') if "effects" in event]
+    resends: dict[tuple[int, str, str], list[str]] = {}  # the receivers, by time, sender and type
+    for drop in drops:
+        copies = [_transmission(drop)]
+        request = senders.get(drop["cause"], {})
+        if request.get("kind") == "message" and request["src"] == drop["node"]:
+            copies.append(_transmission(request))
+        repeats = (
+            (timer["t"], src, dst, value)
+            for timer in timers
+            if timer["id"] > drop["id"]
+            for src, dst, value in copies
+            if timer["node"] == src
+            if any((one.get("send"), one.get("value")) == (dst, value) for one in timer["effects"])
+        )
+        for at_us, src, dst, value in islice(repeats, 1):
+            resends.setdefault((at_us, src, value_type_name(value) or "a message"), []).append(dst)
+    for key, receivers in resends.items():
+        at_us, src, name = key
+        text = f"{src} resends {name} to {format_nodes(receivers)}"
+        yield Fact(at_us, "loss", joined, (src,), text, key=key, is_minor=True)
+
+
+def _transmission(event: Mapping[str, Any]) -> tuple[str, str, Any]:
+    """Return the sender, the receiver and the content of a message that arrived or was dropped."""
+    return event["src"], event["node"], event.get("value")
 
 
 def _is_told_by_fault(drop: Mapping[str, Any], began_us: Mapping[int, int]) -> bool:

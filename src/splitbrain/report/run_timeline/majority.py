@@ -2,21 +2,24 @@
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from itertools import pairwise
-from typing import TYPE_CHECKING, Any
 
 from splitbrain.report.run_timeline.facts import Fact, format_lengths
 from splitbrain.report.run_timeline.faults import cuts_at
 from splitbrain.report.run_timeline.leaders import WITHOUT_TERMS
-from splitbrain.report.run_timeline.membership import find_configurations
+from splitbrain.report.run_timeline.membership import (
+    Adoption,
+    Members,
+    find_adoptions,
+    find_configurations,
+    has_changes,
+)
 from splitbrain.report.run_timeline.partitions import separates
 from splitbrain.report.run_timeline.record import RunRecord
 from splitbrain.sim.check.suspicion_timeline import Span
 from splitbrain.sim.trace.replay import StateReplay
-
-if TYPE_CHECKING:
-    from splitbrain.sim.trace.validate import Event
 
 _MAX_WORK = 2_000_000
 """The limit on pairs of voters times changes, above which the periods are not reported."""
@@ -35,8 +38,8 @@ def _describe(facts: Sequence[Fact]) -> str:
 
 
 def find_lost_majorities(record: RunRecord) -> list[Span]:
-    """Return when no running voter could reach a majority, if fixed voters elect a leader."""
-    if not record.states.roles or find_configurations(record):
+    """Return when no running voter could reach a majority, if the voters elect a leader."""
+    if not record.states.roles:
         return []
     has_one_group = len(set(record.group_of.values())) == 1
     if not has_one_group or not WITHOUT_TERMS.isdisjoint(record.protocols):
@@ -47,7 +50,15 @@ def find_lost_majorities(record: RunRecord) -> list[Span]:
         changes |= {stop.from_us, end_us if stop.until_us is None else stop.until_us}
     for cut in record.partitions:
         changes |= {cut.began_us, end_us if cut.ended_us is None else cut.ended_us}
-    voters = _read_voters(record) if len(changes) > 1 else []
+    adoptions = _read_adoptions(record) if len(changes) > 1 else []
+    voters = {node for adoption in adoptions for node in adoption.members.voters}
+    # A node's first configuration also counts for the time in which it waits to boot.
+    configurations = {adoption.node: adoption.members for adoption in reversed(adoptions)}
+    pending = deque(adoptions)
+    # A spare server cannot lead, but a removed voter can until its removal is committed.
+    may_lead = {node for node, members in configurations.items() if node in members.voters}
+    if has_changes(adoptions):
+        changes |= {adoption.at_us for adoption in adoptions}
     if not voters or len(changes) * (len(voters) ** 2 + len(stops)) > _MAX_WORK:
         return []
     lost: list[Span] = []
@@ -57,7 +68,13 @@ def find_lost_majorities(record: RunRecord) -> list[Span]:
             for stop in stops
             if stop.from_us <= from_us and (stop.until_us is None or from_us < stop.until_us)
         }
-        if from_us < record.untraced.startup_us or _has_majority(record, voters, stopped, from_us):
+        while pending and pending[0].at_us <= from_us:
+            adoption = pending.popleft()
+            configurations[adoption.node] = adoption.members
+            may_lead |= {adoption.node}.intersection(adoption.members.voters)
+        candidates = {node: configurations[node] for node in may_lead - stopped}
+        is_starting = from_us < record.untraced.startup_us
+        if is_starting or _has_majority(record, candidates, voters - stopped, from_us):
             continue
         start_us = lost.pop()[0] if lost and lost[-1][1] == from_us else from_us
         lost.append((start_us, to_us))
@@ -65,43 +82,33 @@ def find_lost_majorities(record: RunRecord) -> list[Span]:
 
 
 def _has_majority(
-    record: RunRecord, voters: Sequence[str], stopped: Collection[str], at_us: int
+    record: RunRecord, candidates: Mapping[str, Members], running: Collection[str], at_us: int
 ) -> bool:
-    running = [node for node in voters if node not in stopped]
+    """Return whether one of the nodes reaches a majority of its own configuration's voters."""
     cuts = cuts_at(record, at_us)
-    for node in running:
-        reached = [
+    for node, members in candidates.items():
+        reached = {
             peer
             for peer in running
             if peer == node or not any(separates(cut, node, peer) for cut in cuts)
-        ]
-        if 2 * len(reached) > len(voters):
+        }
+        sides = [members.voters, members.outgoing] if members.outgoing else [members.voters]
+        if all(2 * len(reached.intersection(side)) > len(side) for side in sides):
             return True
     return False
 
 
-def replay_boots(record: RunRecord) -> Iterator[tuple[Event, Mapping[str, Any]]]:
-    """Yield each boot in the trace, with the node's fields after it."""
+def _read_adoptions(record: RunRecord) -> list[Adoption]:
+    """Return the nodes' configurations. Without that field, all nodes with a role vote."""
+    adoptions = record.cached(find_adoptions)
+    if find_configurations(record) and not has_changes(adoptions):
+        return []  # the voters have changed, but the trace does not show when each node knew
+    if any(adoption.members.voters for adoption in adoptions):
+        return adoptions
     replay = StateReplay(record.initial_states())
+    with_role: dict[str, None] = {}
     for boot in record.events_with(b'"kind":"start"'):
         replay.apply(boot)
-        yield boot, replay.fields(boot["node"])
-
-
-def configured_voters(fields: Mapping[str, Any]) -> list[str]:
-    """Return the voters in a node's field ``configuration``. A spare server has none."""
-    match fields.get("configuration"):
-        case {"voters": [str(), *_] as voters}:
-            return list(voters)
-    return []
-
-
-def _read_voters(record: RunRecord) -> list[str]:
-    """Return the voters of the first configuration, or else the nodes that have a role."""
-    with_role: dict[str, None] = {}
-    for boot, fields in replay_boots(record):
-        if voters := configured_voters(fields):
-            return voters
-        if "role" in fields:
+        if "role" in replay.fields(boot["node"]):
             with_role[boot["node"]] = None
-    return list(with_role)
+    return [Adoption(0, node, Members(tuple(with_role))) for node in with_role]

@@ -19,12 +19,16 @@ The last line is an outage of the whole service. It is a window of the metric ``
 has the same length. That window begins at 0.6 s, before its cause, so we list an outage after a
 fault in its first tenth, unless it had clearly started before that fault.
 
+If five or more requests end without success in such an outage, the line counts them, as in
+``(34 failed)``. Start-up is no outage for the metric, but gets such a line if it costs ten.
+
 A phase in which all requests are slow has no outages, so a line says how long its requests took.
 """
 
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import accumulate, chain
@@ -52,6 +56,7 @@ from splitbrain.sim.check.availability import (
     Unavailability,
     discount_client_pauses,
     find_outages,
+    gaps_between_successes,
     to_client_operations,
 )
 from splitbrain.sim.check.outages import outages_of
@@ -62,19 +67,23 @@ if TYPE_CHECKING:
 _MAX_NAMED_CLIENTS = 3
 _MIN_LASTING_FAILURES = 3
 _MIN_OVERTAKING = 2
+_MIN_COUNTED_ERRORS = 5
+_MIN_STARTUP_ERRORS = 10
 
 
 class _Extent(NamedTuple):
     """When an outage began. ``failures`` is a count only if the client idled between failures.
 
     If an outage never ends, ``unasked_us`` is the time at the end of the run in which no request
-    was pending, unless that is short.
+    was pending, unless that is short. ``errors`` has the outcome, ``fail`` or ``info``, of each
+    request that began and ended within an outage of the whole service.
     """
 
     from_us: int
     failures: int | None = None
     is_mostly_idle: bool = False
     unasked_us: int = 0
+    errors: Sequence[str] = ()
 
 
 class _Success(NamedTuple):
@@ -144,7 +153,17 @@ class _Outages:
             for operation in operations
             if operation.kind == "ok"
         )
+        self._errors = sorted(
+            (operation for operation in operations if operation.kind in ("fail", "info")),
+            key=lambda operation: operation.invoked_us,
+        )
         self._claimed: set[ClientOperation] = set()
+
+    def _errors_in(self, gap: Gap) -> list[str]:
+        first = bisect_left(self._errors, gap.from_us, key=lambda error: error.invoked_us)
+        last = bisect_right(self._errors, gap.to_us, key=lambda error: error.invoked_us)
+        begun = self._errors[first:last]
+        return [error.kind for error in begun if error.end_us(self._end_us) <= gap.to_us]
 
     def _gaps(self, operations: Sequence[ClientOperation]) -> list[Gap]:
         """Return the outages among some operations, without the failures that are claimed."""
@@ -241,8 +260,8 @@ class _Outages:
             fact = Fact(gap.from_us, "outage", _describe_total, named, "request", is_period=True)
             fact.until_us = gap.to_us if gap.to_us <= last_ok_us else None
             fact.key = fact.until_us is None  # one that never ends deserves its own line
-            is_idle = 2 * idle_us[gap] > gap.length_us
-            extent = _Extent(gap.from_us, is_mostly_idle=is_idle)
+            is_idle = 2 * idle_us.get(gap, 0) > gap.length_us
+            extent = _Extent(gap.from_us, is_mostly_idle=is_idle, errors=self._errors_in(gap))
             if fact.until_us is None and 3 * unasked_us > self._end_us - gap.from_us:
                 extent = extent._replace(unasked_us=unasked_us)
             yield self._after_fault(fact, gap, extent)
@@ -255,7 +274,7 @@ class _Outages:
                 yield Fact(sent_us, "slow", _describe_slow, is_minor=True, data=request.latency_us)
 
     def _total_gaps(self, success_times: Sequence[int]) -> list[Gap]:
-        """Return the windows in which an unclaimed outage begins, without the wait for start-up."""
+        """Return the windows in which an unclaimed outage begins, but not a routine start-up."""
         windows = self._whole.windows
         if self._claimed:
             unclaimed = [one for one in self._operations if one not in self._claimed]
@@ -270,7 +289,12 @@ class _Outages:
             return gaps
         first_success_us = min(success_times)
         if first_success_us < min(self._fault_times, default=self._end_us):
-            return [gap for gap in gaps if gap.to_us > first_success_us]
+            gaps = [gap for gap in gaps if gap.to_us > first_success_us]
+        if not any(gap.from_us < first_success_us for gap in gaps):
+            for startup in gaps_between_successes(self._operations, self._end_us)[:1]:
+                is_costly = len(self._errors_in(startup)) >= _MIN_STARTUP_ERRORS
+                if startup.to_us == first_success_us and is_costly:
+                    gaps.insert(0, startup)
         return gaps
 
     def _waiting_clients(self, gaps: Sequence[Gap]) -> list[dict[str, None]]:
@@ -319,9 +343,19 @@ def _lengths(facts: Sequence[Fact]) -> str:
     return format_lengths([replace(fact, at_us=fact.data.from_us) for fact in facts])
 
 
-def _idle(facts: Sequence[Fact]) -> str:
-    are_idle = all(fact.until_us is not None and fact.data.is_mostly_idle for fact in facts)
-    return ", but mostly none is pending" if are_idle else ""
+def _demand(facts: Sequence[Fact], *counts: str) -> str:
+    """Add to some ``counts`` the requests that outages cost, or else say if few were made."""
+    have_ended = all(fact.until_us is not None for fact in facts)
+    errors = Counter(kind for fact in facts for kind in fact.data.errors)
+    remark = ""
+    if not have_ended:
+        remark = _unasked(facts[-1])
+    elif errors.total() >= _MIN_COUNTED_ERRORS:
+        words = {"fail": "failed", "info": "unknown"}
+        counts += tuple(f"{errors[kind]:,} {word}" for kind, word in words.items() if errors[kind])
+    elif all(fact.data.is_mostly_idle for fact in facts):
+        remark = ", but mostly none is pending"
+    return f" ({', '.join(counts)}){remark}" if counts else remark
 
 
 def _unasked(fact: Fact) -> str:
@@ -342,14 +376,14 @@ def _clauses(facts: Sequence[Fact]) -> str:
             within = duration((fact.until_us or 0) - from_us)
             clauses.append(f"{failures:,} requests in a row{where} do not succeed, within {within}")
         if periods := [fact for fact in same if fact not in counted]:
-            times = f" ({len(periods)} times)" if len(periods) > 1 else ""
-            idle = _idle(periods) or _unasked(periods[-1])
-            clauses.append(f"no {name}{where} succeeds{_lengths(periods)}{times}{idle}")
+            times = [f"{len(periods)} times"] if len(periods) > 1 else []
+            demand = _demand(periods, *times)
+            clauses.append(f"no {name}{where} succeeds{_lengths(periods)}{demand}")
     return "; ".join(clauses)
 
 
 def _describe_total(facts: Sequence[Fact]) -> str:
-    return first_fitting(_clauses(facts), f"{len(facts)} outages{_lengths(facts)}{_idle(facts)}")
+    return first_fitting(_clauses(facts), f"{len(facts)} outages{_lengths(facts)}{_demand(facts)}")
 
 
 def _describe_slow(facts: Sequence[Fact]) -> str:

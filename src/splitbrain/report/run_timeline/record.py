@@ -22,7 +22,7 @@ from splitbrain.report.diagnosis.refusals import find_refusals
 from splitbrain.report.run_timeline.stalls import WriteStall, find_stalls
 from splitbrain.report.run_timeline.states import States, read_states
 from splitbrain.report.run_timeline.values import as_data, revive
-from splitbrain.scenarios.checks.checker_inputs import boot_times, is_bundled
+from splitbrain.scenarios.checks.checker_inputs import boot_times, find_missed_crashes, is_bundled
 from splitbrain.scenarios.checks.convergence import compared_field, sharded_field
 from splitbrain.scenarios.checks.leadership import ROLE_MONITOR
 from splitbrain.scenarios.checks.run_facts import facts_of
@@ -92,6 +92,8 @@ class Untraced(msgspec.Struct, omit_defaults=True):
         sharded_field: The field of a sharded store, if a check found that its replicas agree.
         standings: The changes of role, term and leader at the nodes where one is a property.
         term_word: The word for a term in a user's protocol, such as ``view``; empty if unknown.
+        missed_crashes: The (detector, monitor, peer) in which a monitor that runs at the end does
+            not suspect a peer that is down. A trace does not show whom a node has to monitor.
     """
 
     startup_us: int = 0
@@ -110,6 +112,7 @@ class Untraced(msgspec.Struct, omit_defaults=True):
     sharded_field: str = ""
     standings: list[StandingChange] = []
     term_word: str = ""
+    missed_crashes: list[tuple[str, str, str]] = []
 
 
 @dataclass
@@ -344,6 +347,7 @@ def _collect_untraced(run: RunResult) -> Untraced:
         untraced.standings = list(monitor.changes)
     untraced.failed_writes = [usage.index for usage in run.usage if usage.has_failed_write]
     untraced.stalls = find_stalls(cluster)
+    untraced.missed_crashes = find_missed_crashes(run)
     if cluster.recorder is None:
         return untraced
     untraced.sharded_field = sharded_field(run)

@@ -11,17 +11,13 @@ from functools import partial
 from itertools import pairwise, takewhile
 from typing import Any, NamedTuple
 
-from splitbrain.protocols.contract import field_of
-from splitbrain.report.run_timeline.facts import format_nodes, group_by
+from splitbrain.report.run_timeline.facts import group_by
 from splitbrain.report.run_timeline.leaders import election_facts, tenures_by_group
-from splitbrain.report.run_timeline.majority import (
-    configured_voters,
-    find_lost_majorities,
-    replay_boots,
-)
-from splitbrain.report.run_timeline.membership import find_configurations
+from splitbrain.report.run_timeline.majority import find_lost_majorities
+from splitbrain.report.run_timeline.membership import find_adoptions, find_configurations_in_force
 from splitbrain.report.run_timeline.record import RunRecord
 from splitbrain.report.run_timeline.states import RoleChange
+from splitbrain.report.run_timeline.suspicions import find_late_detections
 from splitbrain.report.run_timeline.transactions import Transactions
 from splitbrain.report.run_timeline.values import as_data
 from splitbrain.scenarios.reading.scalar_fields import parse_clocks
@@ -77,7 +73,7 @@ class Drift(NamedTuple):
 
 
 class Voters(NamedTuple):
-    """The voters of a configuration in words, from when a node first committed it."""
+    """The voters of a configuration in words, from when it takes effect."""
 
     from_us: int
     text: str
@@ -92,7 +88,7 @@ class RunDetails:
         rare_operations: Of a longer history, the few operations that stand out from the load,
             such as a membership change or a final read.
         marks: The observations that no kind of plot is about, such as those that users define.
-        voters: The configurations that are not joint, if there was a membership change.
+        voters: The configurations in force, if there was a membership change.
         catch_ups: The replicas of a log that were behind, and caught up.
         compared_field: The field that the replicas must agree on, or "".
         differences: In how many entries of that field they differ, over time.
@@ -103,6 +99,8 @@ class RunDetails:
         drifts: The drifts of the scenario's ``clocks`` and of its faults.
         lock_holders: The name of the transaction whose lock caused a no vote, by the vote's step.
         disruptions: The step-downs of leaders on seeing a higher term that nobody won.
+        missed_crashes: The (monitor, target) pairs in which a crash is still undetected at the end.
+        late_detections: The pairs that detected a crash far later than the fastest one.
     """
 
     history: Sequence[ListedOperation] = ()
@@ -119,6 +117,8 @@ class RunDetails:
     drifts: Sequence[Drift] = ()
     lock_holders: Mapping[int, str] = field(default_factory=dict)
     disruptions: Sequence[RoleChange] = ()
+    missed_crashes: Sequence[tuple[str, str]] = ()
+    late_detections: Sequence[tuple[str, str]] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -154,6 +154,8 @@ def _read_details(record: RunRecord) -> RunDetails:
         drifts=_read_drifts(record),
         lock_holders=_read_lock_holders(record),
         disruptions=_read_disruptions(record),
+        missed_crashes=[(monitor, peer) for _, monitor, peer in record.untraced.missed_crashes],
+        late_detections=find_late_detections(record),
     )
 
 
@@ -206,19 +208,12 @@ def _read_drifts(record: RunRecord) -> list[Drift]:
 
 
 def _read_voters(record: RunRecord) -> list[Voters]:
-    changes = [
-        Voters(at_us, format_nodes(field_of(configuration, "voters", ())))
-        for at_us, _, configuration in find_configurations(record)
-        if not field_of(configuration, "voters_outgoing")
-    ]
+    changes = find_configurations_in_force(record)
     if not changes:
         return []
-    for boot, fields in replay_boots(record):
-        if boot["t"] >= changes[0].from_us:
-            break
-        if voters := configured_voters(fields):
-            return [Voters(boot["t"], format_nodes(voters)), *changes]
-    return changes
+    earlier = (one for one in record.cached(find_adoptions) if one.at_us < changes[0].at_us)
+    first = [one for one in earlier if one.members.voters][:1]
+    return [Voters(one.at_us, one.members.describe_voters()) for one in (*first, *changes)]
 
 
 def _find_rare(history: Sequence[OperationRecord]) -> list[OperationRecord]:

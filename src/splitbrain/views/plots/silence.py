@@ -99,7 +99,7 @@ def most_telling_silences(
     """
     if not run.has_short_trace:
         return {}
-    if pairs or suspicions:
+    if pairs or suspicions or run.details().missed_crashes:
         chosen = pairs or [_most_telling_pair(run, suspicions)]
         return {pair: one for pair in chosen if (one := _read_silences(run, pair).get(pair))}
     found = _read_silences(run)
@@ -111,19 +111,25 @@ def most_telling_silences(
 
 
 def _most_telling_pair(run: RunView, suspicions: Sequence[ShownSuspicion]) -> Pair:
-    """Choose the violation's pair, or else one that errs, or else one that detects a crash."""
+    """Choose the violation's pair, or else one that misses a crash, errs or detects a crash."""
     by_pair = group_by(suspicions, lambda one: (one.monitor, one.target))
+    missed = {*run.details().missed_crashes}
+    for pair in run.details().missed_crashes:
+        by_pair.setdefault(pair, [])
+    late = {*run.details().late_detections}
 
-    def rank(pair: Pair) -> tuple[bool, bool, int, bool, int, int]:
+    def rank(pair: Pair) -> tuple[int, ...]:
         own = [one for one in by_pair[pair] if one.ground is not Ground.STARTUP]
         mistakes = [one for one in own if one.ground is not Ground.DOWN]
         return (
             pair == run.violation_nodes,
+            pair in missed,
             bool(mistakes),
             len({one.ground for one in own}),
             not run.facts.stops.get(pair[0]),  # a monitor that keeps running shows the whole run
             len({one.detector for one in mistakes}),
             sum(one.span[1] - one.span[0] + 1 for one in mistakes),
+            pair in late,
         )
 
     return max(by_pair, key=rank)

@@ -85,7 +85,7 @@ def choose_plots(run: RunView, *, may_read_messages: bool = True) -> StoredPlots
         for silences in most_telling_silences(run, shown_suspicions(run)).values():
             heartbeats = silences.events
         if heartbeats and default not in kinds:  # they show why nobody was suspected
-            kinds = [*kinds, "suspicion"]
+            kinds = ["suspicion", *kinds]
     return StoredPlots(replace(run, recorded=heartbeats.copy), kinds, diagram)
 
 
