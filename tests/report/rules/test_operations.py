@@ -41,7 +41,7 @@ def listed(run, **scenario):
     ("operation", "scenario", "limit"),
     [
         ("Put", {}, 12),
-        ("Put", {"traffic": {"calls": ["given"]}}, 12),
+        ("Put", {"traffic": {"clients": 1, "calls": ["given"]}}, 12),
         ("Put", {"traffic": {"clients": 1}}, 8),
         ("Put", {"traffic": 1}, 8),
         ("Put", {"metrics": ["broadcasts"]}, 8),
