@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, Final, Literal, NamedTuple
 
+from splitbrain._runtime.remarks import Remark
 from splitbrain.protocols.machines.kv import Put
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.process.class_under_test import under_test
@@ -107,6 +108,7 @@ class Completion:
         derived_bounds: The checks that must not hold unless the run reaches their deadline.
         notes: The report's notes on any surprising effect of the assumed activity.
         derived_checks: All checks with a derived bound.
+        limits: A remark for each guarantee that is ``omitted``.
     """
 
     written: Mapping[str, Any]
@@ -116,6 +118,7 @@ class Completion:
     derived_bounds: tuple[CheckSpec, ...]
     notes: tuple[str, ...] = ()
     derived_checks: tuple[DerivedCheck, ...] = field(default=(), kw_only=True)
+    limits: tuple[Remark, ...] = field(default=(), kw_only=True)
 
     def to_json(self) -> dict[str, Any]:
         """Return the keys that ``--json`` adds for a short scenario."""

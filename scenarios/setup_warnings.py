@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from splitbrain._runtime.remarks import Kind, Remark, of_kind
 from splitbrain._runtime.text import join_first, pluralize
 from splitbrain.scenarios.checks.activity_advice import refused_script_warnings
 from splitbrain.scenarios.ignored_settings import ignored_settings
@@ -22,11 +23,17 @@ from splitbrain.sim.units import format_duration
 
 def setup_warnings(run: RunResult) -> tuple[str, ...]:
     """Return the warnings on a finished run."""
+    return tuple(map(str, setup_remarks(run)))
+
+
+def setup_remarks(run: RunResult) -> tuple[Remark, ...]:
+    """Return the `setup_warnings` as records."""
     has_start = any(start_parameters(kind.protocol.cls) for kind in run.scenario.kinds)
-    found = run.scenario.maker().warnings() if has_start else []
-    found += (*short_timeout_warnings(run), *_dead_relay_warnings(run), *_cut_fault_warnings(run))
-    found += refused_script_warnings(run)
-    return tuple(dict.fromkeys((*found, *ignored_settings(run))))
+    found = of_kind(Kind.WARNING, run.scenario.maker().warnings() if has_start else [])
+    found += short_timeout_warnings(run)
+    found += of_kind(Kind.WARNING, (*_dead_relay_warnings(run), *_cut_fault_warnings(run)))
+    found += of_kind(Kind.WARNING, (*refused_script_warnings(run), *ignored_settings(run)))
+    return tuple(dict.fromkeys(found))
 
 
 def _dead_relay_warnings(run: RunResult) -> Iterator[str]:

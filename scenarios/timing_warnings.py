@@ -15,6 +15,7 @@ from random import Random
 from statistics import median_low
 from typing import TYPE_CHECKING, Any
 
+from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain.protocols.contract import field_of, kind_of
 from splitbrain.protocols.derived_defaults import is_default
 from splitbrain.protocols.round_trips import RoundTrips
@@ -42,11 +43,11 @@ _RARE = 1e-4  # the probability of the unusually long wait in `_gossip_time_us`
 _MAX_GOSSIP_INTERVALS = 1000  # a heartbeat never reaches all members of a disconnected graph
 
 
-def timing_warnings(run: RunResult) -> list[str]:
-    """Return one line for each setting of the run's scenario that cannot work."""
+def timing_warnings(run: RunResult) -> list[Remark]:
+    """Return a warning for each setting of the run's scenario that cannot work."""
     topology = run.scenario.topology
     processes = _processes(run)
-    warnings: list[str] = []
+    warnings: list[Remark] = []
     # This test spares other protocols the import of the detector modules.
     if any("detectors" in node.spec.declared for node in run.cluster.nodes.values()):
         warnings += _gossip_warnings(run)
@@ -61,8 +62,8 @@ def timing_warnings(run: RunResult) -> list[str]:
     return list(dict.fromkeys(warnings))
 
 
-def short_timeout_warnings(run: RunResult) -> Iterator[str]:
-    """Yield a line for each timeout that is too short. These do not become Python warnings.
+def short_timeout_warnings(run: RunResult) -> Iterator[Remark]:
+    """Yield a warning for each timeout that is too short. These do not become Python warnings.
 
     A timeout is compared with the heartbeat interval, with its declared round trips, or with the
     time that a vote takes on slow disks and under lasting faults.
@@ -74,6 +75,10 @@ def short_timeout_warnings(run: RunResult) -> Iterator[str]:
     if not _is_productive_search(run):
         yield from _round_trip_warnings(run, processes)
         yield from raft_timing.why_not_workable_when_slowed(_election_timers(processes), run)
+
+
+def _warning(reason: str, remedy: Mapping[str, str] | None = None, advice: str = "") -> Remark:
+    return Remark(reason, Kind.WARNING, remedy=remedy or {}, advice=advice)
 
 
 def _processes(run: RunResult) -> dict[NodeId, Any]:
@@ -91,7 +96,7 @@ def _is_productive_search(run: RunResult) -> bool:
     return is_search and _has_success(run)
 
 
-def _round_trip_warnings(run: RunResult, processes: Mapping[NodeId, Any]) -> Iterator[str]:
+def _round_trip_warnings(run: RunResult, processes: Mapping[NodeId, Any]) -> Iterator[Remark]:
     warned: set[str] = set()
     for node, process in processes.items():
         declared: Mapping[str, RoundTrips] = getattr(type(process), "__round_trips__", {})
@@ -114,14 +119,14 @@ def _round_trip_warnings(run: RunResult, processes: Mapping[NodeId, Any]) -> Ite
             # Scale the setting so that it allows three times what is needed.
             cure_us = two_digits(3 * needed_us * value_us // allowed_us)
             given = key if allowed_us == value_us else f"{key} ({format_duration(value_us)})"
-            yield (
+            yield _warning(
                 f"{wait} {format_duration(needed_us)}, and {given} allows only "
-                f"{format_duration(allowed_us)}, so {node} times out without a fault; "
-                f"set {key}: {format_duration(cure_us)}"
+                f"{format_duration(allowed_us)}, so {node} times out without a fault",
+                {key: format_duration(cure_us)},
             )
 
 
-def _interval_warnings(monitor: Any, processes: Mapping[NodeId, Any]) -> Iterator[str]:
+def _interval_warnings(monitor: Any, processes: Mapping[NodeId, Any]) -> Iterator[Remark]:
     """Compare the timeouts that do not adapt with the longest interval of a monitored node."""
     from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
     from splitbrain.protocols.detectors.timeouts import Deadline, FixedTimeout
@@ -137,11 +142,11 @@ def _interval_warnings(monitor: Any, processes: Mapping[NodeId, Any]) -> Iterato
         # After a heartbeat at time 0, the deadline equals the timeout.
         timeout_us = estimator.heartbeat(1, 0).deadline_us() or 0
         if timeout_us < interval_us:
-            yield (
+            yield _warning(
                 f"the timeout of the detector {name} ({format_duration(timeout_us)}) is below the "
                 f"heartbeat interval ({format_duration(interval_us)}), so it suspects live nodes "
-                f"between heartbeats; under `detectors`, set {key}: "
-                f"{format_duration(3 * interval_us)}"
+                "between heartbeats",
+                advice=f"under `detectors`, set {key}: {format_duration(3 * interval_us)}",
             )
 
 
@@ -166,8 +171,8 @@ def _election_timers(processes: Mapping[NodeId, Any]) -> dict[NodeId, raft_timin
     return timers
 
 
-def vote_warnings(run: RunResult) -> Iterator[str]:
-    """Yield a line, with a timeout that works, if a coordinator gives up before the votes come."""
+def vote_warnings(run: RunResult) -> Iterator[Remark]:
+    """Yield a warning and a better timeout if a coordinator gives up before the votes come."""
     processes = _processes(run)
     for node, process in processes.items():
         timeout_us = _parameter(process, "vote_timeout_us")
@@ -178,10 +183,10 @@ def vote_warnings(run: RunResult) -> Iterator[str]:
         participants = [peer for peer in processes if peer in asked]
         trip_us = max(round_trips_us(node, participants, run.scenario.topology, SLOW), default=0)
         if trip_us >= timeout_us:
-            yield (
+            yield _warning(
                 f"a round trip can take {format_duration(trip_us)}, and vote_timeout is only "
-                f"{format_duration(timeout_us)}, so transactions abort without a fault; "
-                f"set vote_timeout: {format_duration(3 * trip_us)}"
+                f"{format_duration(timeout_us)}, so transactions abort without a fault",
+                {"vote_timeout": format_duration(3 * trip_us)},
             )
             return
 
@@ -195,21 +200,21 @@ def _participants(run: RunResult, node: NodeId) -> set[NodeId]:
     return participants
 
 
-def _client_warnings(scenario: Scenario, nodes: Sequence[NodeId]) -> Iterator[str]:
+def _client_warnings(scenario: Scenario, nodes: Sequence[NodeId]) -> Iterator[Remark]:
     if type(scenario.traffic) is not Traffic:
         return
     # A request goes to a server, which usually consults others before it answers.
     trip_us = max(round_trips_us(nodes[0], nodes, scenario.topology, TYPICAL), default=0)
     timeout_us = scenario.traffic.options.timeout_us
     if timeout_us < 2 * trip_us:
-        yield (
+        yield _warning(
             f"the clients' timeout ({format_duration(timeout_us)}) is shorter than two round trips "
-            f"({format_duration(2 * trip_us)}), so they give up before an answer arrives; "
-            f"set traffic.client.timeout: {format_duration(4 * trip_us)}"
+            f"({format_duration(2 * trip_us)}), so they give up before an answer arrives",
+            {"traffic.client.timeout": format_duration(4 * trip_us)},
         )
 
 
-def _detector_warnings(processes: Mapping[NodeId, Any], topology: Topology) -> Iterator[str]:
+def _detector_warnings(processes: Mapping[NodeId, Any], topology: Topology) -> Iterator[Remark]:
     """Compare what each estimator expects with the nodes that it monitors."""
     from splitbrain.protocols.detectors.heartbeat import PushHeartbeat, default_grace_us
 
@@ -222,10 +227,11 @@ def _detector_warnings(processes: Mapping[NodeId, Any], topology: Topology) -> I
         for (name, estimator), interval_us in product(monitor.detectors, filter(None, intervals)):
             for key, expected_us in _expected_intervals(estimator, monitor).items():
                 if expected_us != interval_us:
-                    yield (
+                    yield _warning(
                         f"{key} of the detector {name} ({format_duration(expected_us)}) differs "
                         f"from the interval ({format_duration(interval_us)}), so it expects "
-                        f"heartbeats at the wrong times; set {key}: {format_duration(interval_us)}"
+                        "heartbeats at the wrong times",
+                        advice=f"set {key}: {format_duration(interval_us)}",
                     )
             if not is_default(monitor.initial_grace_us) or estimator.deadline_us() is not None:
                 continue
@@ -233,10 +239,10 @@ def _detector_warnings(processes: Mapping[NodeId, Any], topology: Topology) -> I
             first_us = interval_us + latency_us
             # A longer grace does not help a detector whose timeout is below the interval.
             if first_us > grace_us and not any(_interval_warnings(monitor, processes)):
-                yield (
+                yield _warning(
                     f"the first heartbeat can take {format_duration(first_us)} to arrive, so live "
-                    "nodes are suspected after a boot; set initial_grace: "
-                    f"{format_duration(2 * first_us)}"
+                    "nodes are suspected after a boot",
+                    {"initial_grace": format_duration(2 * first_us)},
                 )
 
 
@@ -248,7 +254,7 @@ def _expected_intervals(estimator: Estimator, monitor: PushHeartbeat) -> dict[st
     return {"eta": estimator.eta_us} if hasattr(estimator, "eta_us") else {}
 
 
-def _gossip_warnings(run: RunResult) -> Iterator[str]:
+def _gossip_warnings(run: RunResult) -> Iterator[Remark]:
     """Compare the default timeout of gossip, which assumes a fast full mesh, with the network."""
     from splitbrain.protocols.detectors.gossip_heartbeat import GossipHeartbeat
     from splitbrain.protocols.detectors.timeouts import FixedTimeout
@@ -274,13 +280,14 @@ def _gossip_warnings(run: RunResult) -> Iterator[str]:
     needed_us = two_digits(_gossip_time_us(members, run.scenario.topology))
     if needed_us > default_us:
         longer = format_duration(2 * needed_us)
-        cure = f"initial_grace: {longer}"
+        remedy = {"initial_grace": longer}
         if by_default:
-            cure = f"detectors: {{{by_default[0]}: {{use: fixed, timeout: {longer}}}}}"
-        yield (
+            remedy = {"detectors": f"{{{by_default[0]}: {{use: fixed, timeout: {longer}}}}}"}
+        yield _warning(
             f"on this network a heartbeat can take {format_duration(needed_us)} to reach every "
             "member, which the default timeout does not allow for, so live members may be "
-            f"suspected; set {cure}"
+            "suspected",
+            remedy,
         )
 
 
@@ -332,11 +339,11 @@ def _sample_spread_us(
     return max(heard_at_us.values())
 
 
-def _missing_link_warnings(run: RunResult) -> Iterator[str]:
+def _missing_link_warnings(run: RunResult) -> Iterator[Remark]:
     if NO_LINK in run.cluster.network.drop_counts_by_reason():
         is_routed = getattr(run.scenario.topology, "mode", "") == "hops"
         cure = "add edges that connect all nodes" if is_routed else "set its `mode: hops`"
-        yield (
-            "messages were dropped because the topology has no link from sender to receiver; "
-            f"to deliver them along a path, {cure}"
+        yield _warning(
+            "messages were dropped because the topology has no link from sender to receiver",
+            advice=f"to deliver them along a path, {cure}",
         )

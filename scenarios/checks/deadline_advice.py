@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import replace
 from typing import TYPE_CHECKING
 
+from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain._runtime.text import join_with_and
+from splitbrain.scenarios.checks.advised_results import with_problem
 from splitbrain.scenarios.checks.connectivity import Damage, can_last, lasting_records
 from splitbrain.scenarios.checks.deadlines import awaited_faults, endless_faults, stable_from
 from splitbrain.scenarios.checks.rounding import round_up
@@ -63,13 +64,17 @@ def with_deadline_advice(
     for index, result in pending.items():
         unending = describe_unending_faults(run) if index in waiting_bounds_us else ""
         why = f"{unending}, so the time bound never starts" if unending else result.why
+        advice = ""
         if settings:
             advice = "give it an end" if unending else "run longer"
             if unending and _leaves_raft_a_majority(run):
                 advice = _advice_on_tolerated_fault(run)
-            why += f"; {advice}: set {_listed(settings)}"
+            advice += f": set {_listed(settings)}"
         name, _ = results[index]
-        advised[index] = name, replace(result, why=why)
+        # The overrides alone would end a fault, and so could hide a stall.
+        remedy = {} if unending and _leaves_raft_a_majority(run) else settings
+        problem = Remark(why, Kind.PROBLEM, remedy=remedy, advice=advice)
+        advised[index] = name, with_problem(result, problem)
     return advised
 
 

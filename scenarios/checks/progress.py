@@ -13,10 +13,10 @@ from functools import partial
 from typing import Any, NamedTuple
 
 from splitbrain.scenarios.checks.activity_advice import describe_missing_activity
+from splitbrain.scenarios.checks.advised_results import relaxation, with_relaxation
 from splitbrain.scenarios.checks.checker_inputs import down_times, stable_from
 from splitbrain.scenarios.checks.histories import operations_of
 from splitbrain.scenarios.checks.unanswered_calls import received_calls, usual_wait_us
-from splitbrain.scenarios.runs.family_notes import with_advice
 from splitbrain.scenarios.runs.fitting_record import fitting_of
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.traffic.spec import Traffic
@@ -27,7 +27,7 @@ from splitbrain.sim.cluster import OperationRecord
 from splitbrain.sim.units import format_duration
 
 NAME = "progress"
-_MAY_FAIL = "If a request may fail by design, pass `--set checks.progress.may_fail=true`"
+_MAY_FAIL = relaxation("a request may fail by design", {"checks.progress.may_fail": "true"})
 
 
 class _Selection(NamedTuple):
@@ -94,7 +94,7 @@ def check_progress(run: RunResult, p: Mapping[str, Any]) -> Result:
     found = check(may_fail=p.get("may_fail", False))
     is_failure = isinstance(found, Violated) and not isinstance(check(may_fail=True), Violated)
     if isinstance(found, Violated) and is_failure and _serves_each_command(run):
-        return with_advice(found, _MAY_FAIL)
+        return with_relaxation(found, _MAY_FAIL)
     if not isinstance(found, Unknown):
         return found
     due_us = stable_us + p["bound_us"]

@@ -27,6 +27,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from math import ceil
 from typing import TYPE_CHECKING, NamedTuple
 
+from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain.scenarios.checks.network_summary import TYPICAL, round_trips_us, total_delay_us
 from splitbrain.scenarios.checks.rounding import round_up, two_digits
 from splitbrain.scenarios.runs.fault_entries import name_fault
@@ -131,23 +132,19 @@ class _Flaw(NamedTuple):
     why: str
     cure_us: int
 
-    def __str__(self) -> str:
-        return f"{self.why}; {self.remedy}"
-
     @property
-    def remedy(self) -> str:
-        return f"set election_timeout: {_usual_range(self.cure_us)}"
+    def warning(self) -> Remark:
+        remedy = {"election_timeout": _usual_range(self.cure_us)}
+        return Remark(self.why, Kind.WARNING, remedy=remedy)
 
 
-def why_not_workable(timers: Mapping[NodeId, Timers], topology: Topology) -> Iterator[str]:
-    """Yield a warning for each reason why elections fail without any fault."""
-    return map(str, _flaws(timers, topology))
+def why_not_workable(timers: Mapping[NodeId, Timers], topology: Topology) -> Iterator[Remark]:
+    """Yield a warning for each reason why elections fail without any fault.
 
-
-def remedy_if_not_workable(timers: Mapping[NodeId, Timers], topology: Topology) -> str:
-    """Return the remedy of `why_not_workable` that cures all it warns of, or ""."""
-    worst = max(_flaws(timers, topology), key=lambda flaw: flaw.cure_us, default=None)
-    return "" if worst is None else worst.remedy
+    The first has the remedy that cures them all.
+    """
+    flaws = sorted(_flaws(timers, topology), key=lambda flaw: -flaw.cure_us)
+    return (flaw.warning for flaw in flaws)
 
 
 def _flaws(timers: Mapping[NodeId, Timers], topology: Topology) -> Iterator[_Flaw]:
@@ -172,7 +169,9 @@ def _flaws(timers: Mapping[NodeId, Timers], topology: Topology) -> Iterator[_Fla
         yield _late_votes("the round trip", trip_us, shortest_us)
 
 
-def why_not_workable_when_slowed(timers: Mapping[NodeId, Timers], run: RunResult) -> Iterator[str]:
+def why_not_workable_when_slowed(
+    timers: Mapping[NodeId, Timers], run: RunResult
+) -> Iterator[Remark]:
     """Yield a warning if votes are too late because of the disks, or of faults that never end.
 
     Raft is meant to tolerate a slow minority, so the votes must be too late for every candidate.
@@ -198,7 +197,7 @@ def why_not_workable_when_slowed(timers: Mapping[NodeId, Timers], run: RunResult
     for position, record in enumerate(lasting):
         if two_digits(time_to_votes_us(lasting[:position])) <= shortest_us:
             cause = f"after {name_fault(record.fault)}, which never ends"
-    yield str(_late_votes(f"{cause}, the time to collect votes", votes_us, shortest_us))
+    yield _late_votes(f"{cause}, the time to collect votes", votes_us, shortest_us).warning
 
 
 def _slows_for_good(record: FaultRecord) -> bool:

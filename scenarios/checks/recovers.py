@@ -14,7 +14,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING
 
+from splitbrain._runtime.remarks import Remark
 from splitbrain.scenarios.checks import tolerance
+from splitbrain.scenarios.checks.advised_results import relaxation
 from splitbrain.scenarios.checks.connectivity import lasting_records
 from splitbrain.scenarios.checks.deadline_advice import describe_unending_faults
 from splitbrain.scenarios.checks.deadlines import awaited_faults
@@ -84,11 +86,11 @@ def may_always_refuse(scenario: Scenario, kind: type) -> bool:
     return name_of(kind) in listed.get("may_refuse", ())
 
 
-def allow_refusal(scenario: Scenario, kinds: Iterable[type]) -> str:
+def allow_refusal(scenario: Scenario, kinds: Iterable[type]) -> Remark:
     """Say how to let a subclass refuse these types, besides those that it already may."""
     allowed = tolerance.parameters_of(scenario).get("may_refuse", ())
     names = f"[{', '.join(sorted({*allowed, *map(name_of, kinds)}))}]"
-    return f'If the refusal is correct, pass `--set "checks.recovers.may_refuse={names}"`'
+    return relaxation("the refusal is correct", {"checks.recovers.may_refuse": names})
 
 
 def listed_bound_us(scenario: Scenario) -> int | None:

@@ -13,9 +13,11 @@ from dataclasses import dataclass, replace
 from statistics import fmean
 from typing import TYPE_CHECKING
 
+from splitbrain._runtime.remarks import Remark
 from splitbrain._runtime.text import join_with_and, join_with_or
 from splitbrain.protocols.client import fail
 from splitbrain.scenarios.checks import tolerance
+from splitbrain.scenarios.checks.advised_results import relaxation, with_relaxation
 from splitbrain.scenarios.checks.client_queues import answerable_calls, sending_times
 from splitbrain.scenarios.checks.connectivity import is_steady_loss
 from splitbrain.scenarios.checks.failed_operations import (
@@ -56,7 +58,8 @@ _RECENT_CALLS = 8  # how many of the control run's calls count as its latest
 _MAX_CHANCE = 1e-6  # failures that are more probable than this may be due to chance
 # Advice names options, because whoever fuzzes a class has no scenario file to edit.
 SWITCH_OFF = "`--set checks.recovers.bound=off`"
-TOLERATE_NONE = "`--set checks.recovers.tolerates=none`"
+WITHOUT_CHECK = {"checks.recovers.bound": "off"}
+TOLERATE_NONE = {"checks.recovers.tolerates": "none"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -339,36 +342,40 @@ class Recovery:
 
     def _violation(self, run: RunResult, failing: Sequence[type]) -> Result:
         calls, finding = self._describe_failure(run, failing)
-        why = f"{supposing_clause(run.plan)}{finding}. {self._advice(run)}"
+        why = f"{supposing_clause(run.plan)}{finding}. {self._evidence(run)}"
         # The first calls may have met a broken connection, so show the first of the usual failures.
         ((commonest, _),) = Counter(map(_reason, calls)).most_common(1)
         usual = (call for call in calls if _reason(call) == commonest)
         shown = min(usual, key=lambda call: (call.invoked_us <= self.healed_us, call.id))
-        return Evidence().violate(
+        violation = Evidence().violate(
             RECOVERS, why, [shown.node], self.deadline_us, operations=[shown], summary=why
         )
+        return with_relaxation(violation, self._relaxation(run))
 
-    def _advice(self, run: RunResult) -> str:
-        """Say what shows that service was possible, and how to demand less."""
+    def _evidence(self, run: RunResult) -> str:
+        """Say what shows that service was possible."""
+        if self.core is not None and tolerance.has_control(run.scenario):
+            return "The bundled Raft serves in this scenario"
+        control = describe_control(self.faults_of_control(run))
+        return f"{control[0].upper()}{control[1:]}, such operations succeed"
+
+    def _relaxation(self, run: RunResult) -> Remark:
         longer = format_duration(5 * self.bound_us)
         more_time = f"To allow more time, pass `--set checks.recovers.bound={longer}`"
-        if self.core is not None and tolerance.has_control(run.scenario):
-            evidence = "The bundled Raft serves in this scenario."
-            if not tolerance.has_lasting_faults(run):  # service is owed whatever it tolerates
-                return f"{evidence} {more_time}; to skip the check, pass {SWITCH_OFF}"
-            return (
-                f"{evidence} If your design needs more than a majority, as with flexible quorums, "
-                f"pass {TOLERATE_NONE}"
-            )
-        control = describe_control(self.faults_of_control(run))
-        evidence = f"{control[0].upper()}{control[1:]}, such operations succeed."
-        advice = f"{evidence} {more_time}"
+        has_control = self.core is not None and tolerance.has_control(run.scenario)
         if self.core is not None and tolerance.has_lasting_faults(run):
-            less = f"If the system need not serve under these faults, pass {TOLERATE_NONE}"
+            if has_control:
+                return relaxation("your design needs more than a majority", TOLERATE_NONE)
+            less = relaxation("the system need not serve under these faults", TOLERATE_NONE)
             # A search leaves the default bound, which is generous for any class.
             is_search = FITTED in run.scenario.raw and not self.is_listed
-            return f"{evidence} {less}" if is_search else f"{advice}. {less}"
-        return f"{advice}. If the refusal is correct, reply with `ok`, or pass {SWITCH_OFF}"
+            return less if is_search else replace(less, sentence=f"{less}. {more_time}")
+        # Service is owed whatever the system tolerates, so these would hide most such bugs.
+        if has_control:
+            return Remark(f"{more_time}; to skip the check, pass {SWITCH_OFF}")
+        less = relaxation("the refusal is correct", WITHOUT_CHECK)
+        sentence = f"{more_time}. If the refusal is correct, reply with `ok`, or pass {SWITCH_OFF}"
+        return replace(less, sentence=sentence)
 
     def _silence(self, run: RunResult, unanswered: Sequence[type]) -> Result:
         """Return the result for types that get no answer, although the faults are not to blame."""

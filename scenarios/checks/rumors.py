@@ -7,6 +7,7 @@ from dataclasses import fields, is_dataclass, replace
 from typing import TYPE_CHECKING
 
 from splitbrain.protocols.contract import field_of, kind_of
+from splitbrain.scenarios.checks.advised_results import relaxation, with_relaxation
 from splitbrain.scenarios.checks.checker_inputs import (
     correct_nodes,
     down_times,
@@ -16,7 +17,7 @@ from splitbrain.scenarios.checks.checker_inputs import (
 )
 from splitbrain.scenarios.checks.deadlines import awaited_faults
 from splitbrain.scenarios.checks.definition import Parameters
-from splitbrain.scenarios.runs.family_notes import Family, with_advice
+from splitbrain.scenarios.runs.family_notes import Family
 from splitbrain.scenarios.runs.fitting_record import fitting_of
 from splitbrain.sim.check import gossip
 from splitbrain.sim.check.evidence import Evidence, to_trace_form
@@ -64,7 +65,7 @@ def check_delivery(run: RunResult, p: Parameters) -> Result | dict[str, Result]:
         if isinstance(result, Violated):
             result = _with_publication(result, run, rumor)
             if is_orphan and not is_bundled(run.scenario) and not _is_added_by_control(run):
-                result = with_advice(result, _orphan_advice(source))
+                result = _with_crashed_source(result, source)
         results[rumor] = result
     unlearned = unlearned_publications(run, arrivals)
     for publication in unlearned:
@@ -93,10 +94,12 @@ def _is_added_by_control(run: RunResult) -> bool:
     return fitting is not None and "k" in fitting.defaults
 
 
-def _orphan_advice(source: str) -> str:
-    return (
-        f"Its source {source} crashed. If delivery depends on the source by design, pass "
-        f"`--set checks.delivered-to-all.may_lose={SOURCE_DOWN}`"
+def _with_crashed_source(violation: Violated, source: str) -> Result:
+    fact = f". Its source {source} crashed"
+    violation = replace(violation, why=violation.why + fact, detail=violation.happened + fact)
+    remedy = {"checks.delivered-to-all.may_lose": SOURCE_DOWN}
+    return with_relaxation(
+        violation, relaxation("delivery depends on the source by design", remedy)
     )
 
 

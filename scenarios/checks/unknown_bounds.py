@@ -256,7 +256,9 @@ def as_seen(spec: CheckSpec, results: NamedResults) -> NamedResults | Unmet:
 def _with_remark(spec: CheckSpec, result: Result) -> Result:
     assert isinstance(result, Ok)
     facts = result.facts()
-    remark = f"{spec.id} was seen to hold, but its time was not judged"
+    remark = f"{spec.id} was seen to hold, but its time was not checked"
     caveat = f"{remark}; {facts['caveat']}" if "caveat" in facts else remark
-    why = f"{result.why}; its time was not judged"
-    return replace(result, why=why, evidence={**facts, "caveat": caveat})
+    why = f"{result.why}; its time was not checked"
+    # A report says this beside the check's name, so it needs the rest of the caveat apart.
+    others = {"other_caveat": facts.get("caveat", "")}
+    return replace(result, why=why, evidence={**facts, "caveat": caveat, **others})

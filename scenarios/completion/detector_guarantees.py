@@ -25,7 +25,7 @@ from splitbrain.scenarios.completion.guarantees import (
     first_reason,
     unmodelled_parameters,
 )
-from splitbrain.scenarios.completion.reasons import Reason
+from splitbrain.scenarios.completion.reasons import Reason, with_aside
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.fault_entries import name_fault
 from splitbrain.sim.faults.faults import CrashLoop, Fire, Recover, Restart
@@ -88,7 +88,8 @@ def detector_guarantees(
             and not (is_outage_long and not untimely)
         )
         if has_only_completeness and not (has_crash or has_only_short_outages):
-            imperfect += " (completeness alone needs a node that crashes for good)"
+            aside = "completeness alone needs a node that crashes for good"
+            imperfect = with_aside(imperfect, aside)
         yield guarantee(
             "eventually-perfect",
             bound_us,

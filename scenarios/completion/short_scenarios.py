@@ -23,6 +23,7 @@ from splitbrain.scenarios.completion.default_size import (
     last_named_node,
 )
 from splitbrain.scenarios.completion.guarantees import activity_for, activity_notes, guarantees_of
+from splitbrain.scenarios.completion.reasons import remark_of
 from splitbrain.scenarios.completion.unbounded_checks import lacks_bound, with_bound
 from splitbrain.scenarios.model import (
     AUTO,
@@ -30,6 +31,7 @@ from splitbrain.scenarios.model import (
     CheckSpec,
     Completion,
     DerivedCheck,
+    Omission,
     Scenario,
     has_auto,
     split_entry,
@@ -116,7 +118,8 @@ def _complete(written: Raw, data: Raw, profile: Profile, source: Path | None) ->
         written={"name": scenario.name, "title": scenario.title, **written},
         completed=raw,
         assumed={key: assumed[key] for key in sorted(assumed, key=_report_order)},
-        omitted=tuple(omitted),
+        omitted=tuple(Omission(name, str(why)) for name, why in omitted),
+        limits=tuple(replace(remark_of(why), subject=name) for name, why in omitted),
         derived_bounds=tuple(scenario.checks[index] for index in derived),
         notes=activity_notes(draft, profile) if supplies_activity else (),
         derived_checks=tuple(

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Protocol
 
+from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain._runtime.text import pluralize
 from splitbrain.sim.check.result import Result
 
@@ -47,9 +48,9 @@ def broken_rule_fields(run: CheckedRun) -> dict[str, Any]:
     return fields
 
 
-def broken_rule_notes(run: CheckedRun) -> list[str]:
+def broken_rule_remarks(run: CheckedRun) -> list[Remark]:
     """Say whether a guarantee broke after a lesser rule did, or which rules a pass has skipped."""
-    return BrokenRules([{"verdict": run.verdict.verdict, **broken_rule_fields(run)}]).notes()
+    return BrokenRules([{"verdict": run.verdict.verdict, **broken_rule_fields(run)}]).remarks()
 
 
 class BrokenRules:
@@ -85,41 +86,44 @@ class BrokenRules:
             self._harmed_runs += 1
             self._first_harmed = self._first_harmed or row
 
-    def notes(self) -> list[str]:
-        """Return one note, or none."""
+    def remarks(self) -> list[Remark]:
+        """Say what harm a broken rule did, or which rules were not checked."""
         if self._first_harmed is not None:
-            return [self._describe_harm(self._first_harmed)]
+            return [self._harm(self._first_harmed)]
         if self._runs:
-            return [self._describe_departure()]
+            return self._departure()
         if self._excepted and not self._has_failure:
             names = ", ".join(f'"{name}"' for name in sorted(self._excepted))
-            return [f"{_CHECK} did not check {names}, which the scenario lists under `except`"]
+            text = f"{_CHECK} did not check {names}, which the scenario lists under `except`"
+            return [Remark(text, Kind.LIMIT)]
         return []
 
-    def _describe_harm(self, row: Mapping[str, Any]) -> str:
+    def _harm(self, row: Mapping[str, Any]) -> Remark:
         guarantee = row["broken_rules"]["guarantee"]
+        name, _, _ = guarantee.partition(": ")  # the instance follows
         if "seed" not in row:
-            return f"the run also violates a guarantee of Raft, {guarantee}"
-        return (
+            sentence = f"the run also violates a guarantee of Raft, {guarantee}"
+            return Remark(f"also violated: {name}", Kind.HARM, sentence=sentence)
+        sentence = (
             f"of {pluralize(self._runs, 'run')} that broke a rule of standard Raft, "
             f"{self._harmed_runs:,} also violated a guarantee; in seed {row['seed']}, {guarantee}"
         )
+        return Remark(f"also violated in seed {row['seed']}: {name}", Kind.HARM, sentence=sentence)
 
-    def _describe_departure(self) -> str:
+    def _departure(self) -> list[Remark]:
         runs = pluralize(self._runs, "run") if self._runs > 1 else "the run"
         if self._has_disjoint_quorums:
-            return (
+            unsafe = (
                 f"no guarantee of {_CHECK} broke in {runs}, but the protocol is unsafe: with other "
                 "faults, quorums that do not intersect lose a committed entry or elect two leaders"
             )
-        note = (
-            f"{runs} broke a rule of standard Raft, but no guarantee of {_CHECK}. Most runs of "
-            "real bugs look the same, because the harm needs rarer faults"
-        )
-        if not self._can_except:
-            return note
-        names = ", ".join(sorted(self._excepted | self._rules))
-        return (
-            f"{note}. If you can argue that your change is safe, fuzz it with this entry in "
-            f"`checks`:\n{_CHECK}: {{except: [{names}]}}"
-        )
+            return [Remark(unsafe, Kind.HARM)]
+        fact = f"{runs} broke a rule of standard Raft, but no guarantee of {_CHECK}"
+        usual = "Most runs of real bugs look the same, because the harm needs rarer faults"
+        reason = f"{fact}, like most runs of real bugs"
+        remarks = [Remark(reason, Kind.HARM, sentence=f"{fact}. {usual}")]
+        if self._can_except:
+            names = ", ".join(sorted(self._excepted | self._rules))
+            remedy = {f"checks.{_CHECK}.except": f"[{names}]"}
+            remarks.append(Remark("your change is provably safe", Kind.RELAXATION, remedy=remedy))
+        return remarks

@@ -17,6 +17,14 @@ CaveatKind = Literal[
 calls were never served, which may be by design or by chance; a guarantee without a time bound was
 not seen to hold; or, under the user's settings, a bundled scenario needed a longer bound than its
 own, or one of its faults had no effect."""
+BOUND_FACTOR = "bound_factor"
+"""The fact of a check that holds only with this multiple of its time: a ``longer-bound``."""
+SERVICE_CAVEATS = (
+    "service-not-checked",
+    "service-not-owed",
+    "recovery-not-tested",
+    "calls-not-served",
+)
 
 
 class Caveat(NamedTuple):

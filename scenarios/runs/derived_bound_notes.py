@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import Any
 
+from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain.scenarios.model import AUTO, CheckSpec, Scenario, split_entry
 from splitbrain.scenarios.process.class_loading import is_bundled_protocol
 from splitbrain.sim.units import format_duration
@@ -18,7 +19,9 @@ from splitbrain.sim.validation import format_flow
 _EXAMPLE_FACTOR = 10
 
 
-def derived_bound_notes(scenario: Scenario, violations: Iterable[tuple[str, str]]) -> Iterator[str]:
+def derived_bound_remarks(
+    scenario: Scenario, violations: Iterable[tuple[str, str]]
+) -> Iterator[Remark]:
     """Yield the note, if any. Each violation is the name of a result and the id of its rule."""
     completion, cls = scenario.completion, scenario.right.classes[0]
     if completion is None or is_bundled_protocol(cls):
@@ -36,11 +39,20 @@ def derived_bound_notes(scenario: Scenario, violations: Iterable[tuple[str, str]
     for spec in specs:
         checks = _with_longer_bound(checks, spec)
     bounds = (f"{format_duration(spec.parameters['bound_us'])} for {spec.id}" for spec in specs)
-    yield (
+    remedy = {"checks": format_flow(checks)}
+    if not any(spec.parameters.get("detector") for spec in specs):
+        remedy = {f"checks.{spec.id}.bound": _longer_bound(spec) for spec in specs}
+    sentence = (
         f"the bound of {' and '.join(bounds)} assumes the timing of the bundled protocol. If "
         f"{cls.__name__} is slower by design, write a bound of your own, as in "
         f"`checks: {format_flow(checks)}`"
     )
+    condition = "it is slower by design than the bundled class, whose bound this is"
+    yield Remark(condition, Kind.RELAXATION, remedy=remedy, sentence=sentence)
+
+
+def _longer_bound(spec: CheckSpec) -> str:
+    return format_duration(_EXAMPLE_FACTOR * spec.parameters["bound_us"])
 
 
 def _is_result_of(spec: CheckSpec, name: str) -> bool:
@@ -52,7 +64,7 @@ def _is_result_of(spec: CheckSpec, name: str) -> bool:
 
 def _with_longer_bound(checks: list[Any], spec: CheckSpec) -> list[Any]:
     """Give the written entry of a check a longer bound, or add an entry with one."""
-    bound = {"bound": format_duration(_EXAMPLE_FACTOR * spec.parameters["bound_us"])}
+    bound = {"bound": _longer_bound(spec)}
     detector = spec.parameters.get("detector")
     for index, entry in enumerate(checks):
         name, options = split_entry(entry)

@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator
-from dataclasses import replace
 from enum import StrEnum
 
-from splitbrain._runtime import shell
+from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain._runtime.text import join_with_and, join_with_or
 from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.model import CheckSpec, Scenario, split_entry
-from splitbrain.sim.check.result import Violated
 from splitbrain.sim.validation import format_flow
 
 
@@ -45,15 +43,19 @@ _DEMANDS = {
 }
 
 
-def family_note(scenario: Scenario, family: Family, refused: Collection[str]) -> str:
-    """Say as what the protocol is tested, and what its checks demand."""
+def family_remark(
+    scenario: Scenario, family: Family, refused: Collection[str], *, has_failed: bool
+) -> Remark:
+    """Say as what the protocol is tested and, unless a failure shows it, what that demands."""
     demands = [demand for spec in scenario.checks if (demand := _demand(spec))]
     note = f"tested as {family.noun}"
     if demands:
         note += f", which must {join_with_and(list(dict.fromkeys(demands)))}"
     if refused:
         note += f"; it refuses {join_with_and(list(refused))}, so no client sends that"
-    return note
+    if has_failed:
+        return Remark(f"tested as {family.noun}", Kind.PREMISE, sentence=note)
+    return Remark(note, Kind.PREMISE)
 
 
 def _demand(spec: CheckSpec) -> str:
@@ -89,7 +91,7 @@ def unserved_note(commands: Collection[str]) -> str:
 
 def relaxing_notes(
     scenario: Scenario, refused: Collection[str], violated: Collection[str]
-) -> Iterator[str]:
+) -> Iterator[Remark]:
     """Offer the override for a protocol that promises less than a ``violated`` check demands.
 
     The checks about nodes that stay down say that themselves, since it depends on the run's faults.
@@ -99,19 +101,13 @@ def relaxing_notes(
     if "linearizable" in violated:
         if refused and scenario.traffic and scenario.traffic.options.attempts_max is None:
             # A register has no log in which it could recognize a write that is sent twice.
-            yield _offer("relies on clients that never retry", "traffic.client.attempts=1")
+            yield _offer("relies on clients that never retry", "traffic.client.attempts", "1")
         else:
-            yield _offer("is only sequentially consistent", "checks.linearizable=sequential")
+            yield _offer("is only sequentially consistent", "checks.linearizable", "sequential")
     elif violated == {"eventual-strong-accuracy"}:
         others = [one for one in scenario.raw["checks"] if split_entry(one)[0] not in violated]
-        yield _offer("never revokes a suspicion", f"checks={format_flow(others)}")
+        yield _offer("never revokes a suspicion", "checks", format_flow(others))
 
 
-def _offer(design: str, assignment: str) -> str:
-    return f"if by design it {design}, pass {shell.join(shell.set_options([assignment]))}"
-
-
-def with_advice(violation: Violated, advice: str) -> Violated:
-    """Append a sentence on how to relax its check to both texts of a violation."""
-    detail = violation.detail and f"{violation.detail}. {advice}"
-    return replace(violation, why=f"{violation.why}. {advice}", detail=detail)
+def _offer(design: str, path: str, value: str) -> Remark:
+    return Remark(f"by design it {design}", Kind.RELAXATION, remedy={path: value})

@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
+from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.fault_entries import FaultEntry
 from splitbrain.sim.faults import faults as f
@@ -19,7 +20,7 @@ from splitbrain.sim.faults.targets import ALL, TRIGGER
 _ROLES_OF_ONE_NODE = ("leader", "primary")
 
 
-def fault_notes(scenario: Scenario, entries: Sequence[FaultEntry]) -> Iterator[str]:
+def fault_remarks(scenario: Scenario, entries: Sequence[FaultEntry]) -> Iterator[Remark]:
     """Yield the notes on the faults that a user wrote, and that had an effect."""
     if scenario.has_generated_faults or scenario.drawn:
         return
@@ -37,7 +38,8 @@ def fault_notes(scenario: Scenario, entries: Sequence[FaultEntry]) -> Iterator[s
         yield from _late_crash(name, fault)
         yield from _role_of_several(name, entry)
         if has_unwritten_direction(fault, [written[index]]):
-            yield f"{name} acts in both directions; for one direction, add `both: false`"
+            advice = "for one direction, add `both: false`"
+            yield Remark(f"{name} acts in both directions", Kind.LIMIT, advice=advice)
 
 
 def has_unwritten_direction(fault: f.Fault, written: Iterable[Mapping[str, Any]]) -> bool:
@@ -49,17 +51,18 @@ def has_unwritten_direction(fault: f.Fault, written: Iterable[Mapping[str, Any]]
     return any(isinstance(one, Mapping) and "from" in one for one in ends)
 
 
-def _late_crash(name: str, fault: f.Fault) -> Iterator[str]:
+def _late_crash(name: str, fault: f.Fault) -> Iterator[Remark]:
     if not isinstance(fault, f.Crash) or fault.escape is None or fault.after is None:
         return
     if TRIGGER not in fault.targets and not fault.after.delay_us:
-        yield (
-            f"{name} let the step that triggered it finish, and `escape` applied to a later step; "
-            "to interrupt the triggering step, write `crash: trigger`"
+        yield Remark(
+            f"{name} let the step that triggered it finish, and `escape` applied to a later step",
+            Kind.PREMISE,
+            advice="to interrupt the triggering step, write `crash: trigger`",
         )
 
 
-def _role_of_several(name: str, entry: FaultEntry) -> Iterator[str]:
+def _role_of_several(name: str, entry: FaultEntry) -> Iterator[Remark]:
     fault = entry.first.fault
     if isinstance(fault, f.Recover | f.Resume):  # they are meant to undo all that a role did
         return
@@ -82,7 +85,7 @@ def _role_of_several(name: str, entry: FaultEntry) -> Iterator[str]:
         advice = f"name a node, since `{{role: {role}, random: 1}}` draws again each time"
     else:
         advice = f"write `{{role: {role}, random: 1}}`"
-    yield f"in {name}, {meaning}; for one, {advice}"
+    yield Remark(f"in {name}, {meaning}", Kind.PREMISE, advice=f"for one, {advice}")
 
 
 def _targets_of(fault: f.Fault) -> list[f.Target]:

@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from splitbrain._runtime.parameters import written_name
+from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain._runtime.text import join_with_and
 from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.model import Scenario
@@ -19,7 +20,7 @@ from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.process.parameters import spellings
 from splitbrain.scenarios.runs.family_notes import (
     Family,
-    family_note,
+    family_remark,
     lacks_no_votes,
     relaxing_notes,
     unserved_note,
@@ -105,19 +106,19 @@ def follows_pilot(raw: Mapping[str, Any]) -> bool:
     return raw.get(FITTED) is not None and parse_fitting(raw[FITTED]).family is not None
 
 
-def fitting_notes(scenario: Scenario, violated: Iterable[str] = ()) -> Iterator[str]:
+def fitting_remarks(scenario: Scenario, violated: Iterable[str] = ()) -> Iterator[Remark]:
     """Say how the search was fitted. ``violated`` has the names of the results that failed."""
     fitting = fitting_of(scenario)
     checks = {name.partition("[")[0] for name in violated}
     if fitting is not None and fitting.family is not None:
-        yield family_note(scenario, fitting.family, fitting.refused)
+        yield family_remark(scenario, fitting.family, fitting.refused, has_failed=bool(checks))
         if fitting.unserved:
-            yield unserved_note(fitting.unserved)
+            yield Remark(unserved_note(fitting.unserved), Kind.PREMISE)
         if fitting.family is Family.COMMIT and not checks and lacks_no_votes(scenario):
-            yield (
-                "no participant was made to vote no; give the class a parameter `refuses`, a tuple "
-                "of the transactions on which it does"
+            advice = (
+                "give the class a parameter `refuses`, a tuple of the transactions on which it does"
             )
+            yield Remark("no participant was made to vote no", Kind.LIMIT, advice=advice)
         yield from relaxing_notes(scenario, fitting.refused, checks)
     if fitting is None:
         yield from _replaced_default_notes(scenario)
@@ -130,15 +131,17 @@ def fitting_notes(scenario: Scenario, violated: Iterable[str] = ()) -> Iterator[
     if fitting.time_factor != 1:
         factor = round(fitting.time_factor, 3 if fitting.time_factor < 1 else 1)
         note += f", so the time bounds and the duration are multiplied by {factor:g}"
-    yield note
+    yield Remark(note, Kind.PREMISE)
     if fitting.time_factor != 1 and (timers := _replaced_timers(scenario, cls)):
-        yield (
+        yield Remark(
             f"the scenario replaces the timers that {cls.__name__} inherits: "
-            f"{join_with_and(timers)}; a seed may draw other values"
+            f"{join_with_and(timers)}; a seed may draw other values",
+            Kind.PREMISE,
         )
     checked = {*(spec.id for spec in scenario.checks), *checks}
     if "k" in fitting.defaults and "delivered-to-all" not in checked:
-        yield "delivery was not checked, because a rumor may die out with this k; it must go cold"
+        text = "delivery was not checked, because a rumor may die out with this k; it must go cold"
+        yield Remark(text, Kind.LIMIT)
 
 
 def _replaced_timers(scenario: Scenario, cls: type) -> list[str]:
@@ -155,7 +158,7 @@ def _replaced_timers(scenario: Scenario, cls: type) -> list[str]:
     return timers
 
 
-def _replaced_default_notes(scenario: Scenario) -> Iterator[str]:
+def _replaced_default_notes(scenario: Scenario) -> Iterator[Remark]:
     """Name the defaults of a subclass that a file with draws, such as a search's copy, replaces."""
     draws = scenario.raw.get("draw") or scenario.raw.get("drawn")
     if not draws or scenario.right.named:
@@ -164,9 +167,10 @@ def _replaced_default_notes(scenario: Scenario) -> Iterator[str]:
     drawn = (one for entry in draws.values() for one in _settings_of(entry))
     paths = {*draws, *drawn, *(f"parameters.{key}" for key in scenario.parameters)}
     if replaced := [one.key for one in tested.defaults if f"parameters.{one.key}" in paths]:
-        yield (
-            f"this scenario replaces {tested.cls.__name__}'s own {join_with_and(replaced)}; "
-            f"`splitbrain fuzz {scenario.protocol}` keeps a class's defaults"
+        yield Remark(
+            f"this scenario replaces {tested.cls.__name__}'s own {join_with_and(replaced)}",
+            Kind.PREMISE,
+            advice=f"`splitbrain fuzz {scenario.protocol}` keeps a class's defaults",
         )
 
 

@@ -8,7 +8,9 @@ not write that fault, and is not testing the bundled class, so the run holds wit
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
+from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain._runtime.text import join_first
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.class_under_test import under_test
@@ -35,19 +37,20 @@ def idle_fault_caveat(excused: Sequence[Usage]) -> Caveat | None:
     return Caveat("fault-without-effect", f"with these settings, {_describe(excused)}")
 
 
-def describe_idle_faults(scenario: Scenario, idle: Sequence[Usage]) -> str:
+def idle_fault_problem(scenario: Scenario, idle: Sequence[Usage]) -> Remark:
     """Say why a run whose checks hold is inconclusive, and what to do about it."""
     excused = excused_faults(scenario, idle)
     idle = [usage for usage in idle if usage not in excused]
-    each = "it" if len(idle) == 1 else "each"
-    remedy = f"change {each}, or give it `optional: true`"
+    reason = f"the checks hold, but {_describe(idle)}"
     ours = () if scenario.original is None else scenario.original.scenario.faults.faults
     if all(usage.fault in ours for usage in idle):  # the user may have no file to change
         indexes = [_entry_index(scenario, usage.fault) for usage in idle]
         if None not in indexes:
-            overrides = " ".join(f"--set faults.{index}.optional=true" for index in indexes)
-            remedy = f"to accept that, pass `{overrides}`"
-    return f"the checks hold, but {_describe(idle)}; {remedy}"
+            remedy = {f"faults.{index}.optional": "true" for index in indexes}
+            problem = Remark(reason, Kind.PROBLEM, remedy=remedy)
+            return replace(problem, advice=f"to accept that, pass `{problem.options}`")
+    each = "it" if len(idle) == 1 else "each"
+    return Remark(reason, Kind.PROBLEM, advice=f"change {each}, or give it `optional: true`")
 
 
 def _describe(idle: Sequence[Usage]) -> str:

@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 
+from splitbrain._runtime.remarks import Remark
 from splitbrain.scenarios.checks.dropped_logs import withdraw_if_log_was_dropped
 from splitbrain.scenarios.checks.evaluation import evaluate_checks
 from splitbrain.scenarios.checks.rerun_scope import scope_of
@@ -70,6 +71,16 @@ class Conclusion:
     def notes(self) -> tuple[str, ...]:
         """The sentences on what ``recovers`` found or left open. They include the caveats."""
         return Notes(self.run, self.outcomes).sentences()
+
+    @cached_property
+    def remarks(self) -> tuple[Remark, ...]:
+        """The ``notes`` as records."""
+        return tuple(Notes(self.run, self.outcomes).remarks())
+
+    @property
+    def has_recovered(self) -> bool:
+        """Whether ``recovers`` demanded service after a fault, and got all of it."""
+        return Notes(self.run, self.outcomes).has_recovered()
 
     @property
     def is_recovery_untested(self) -> bool:

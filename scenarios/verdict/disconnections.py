@@ -10,7 +10,6 @@ from collections.abc import Iterator
 
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.connectivity import RELAY, Damage, lasting_records
-from splitbrain.scenarios.checks.raft_timing import Timers, remedy_if_not_workable
 from splitbrain.scenarios.checks.service_limits import is_raft, why_voters_may_differ
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.node_lists import format_nodes
@@ -68,14 +67,14 @@ def describe_disconnection(run: RunResult, check: str) -> str:
 
 
 def remedy_for_topology(run: RunResult, check: str) -> str:
-    """Suggest relays or an election timeout if Raft lacks them, or else say where to look.
+    """Suggest relays if Raft lacks them, or else say where to look.
 
     A server that has links to a majority may still lose every election, because its log is behind.
     Gossip needs no relays, since each node passes a rumor on.
     """
     if check != "eventual-leader":
         return _UNKNOWN_CAUSE
-    return _remedy_for_links(run) or _remedy_for_timeouts(run) or _UNKNOWN_CAUSE
+    return _remedy_for_links(run) or _UNKNOWN_CAUSE
 
 
 def _remedy_for_links(run: RunResult) -> str:
@@ -86,17 +85,6 @@ def _remedy_for_links(run: RunResult) -> str:
         if is_sparse and topology.mode == "links":
             return RELAY
     return ""
-
-
-def _remedy_for_timeouts(run: RunResult) -> str:
-    if not is_raft(run.scenario):
-        return ""
-    timers = {}
-    for node in run.scenario.nodes:
-        options = run.cluster.nodes[node].process.options
-        shortest_us, longest_us = options.election_timeout_us
-        timers[node] = Timers(shortest_us, longest_us, options.heartbeat_us)
-    return remedy_if_not_workable(timers, run.scenario.topology)
 
 
 def _has_plain_majorities(run: RunResult) -> bool:

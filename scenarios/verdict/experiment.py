@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, Literal, Self
 
+from splitbrain._runtime.remarks import Remark
 from splitbrain.scenarios.runs.caveats import Caveat
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.verdict.simulator import Simulator
@@ -36,6 +37,7 @@ class Outcome:
         caveat: What the experiment leaves unchecked.
         replacement: The run to show in place of the one that was examined.
         is_extended: Whether the finding comes from a longer run.
+        remarks: The parts of the ``caveat``, if they have remedies.
         details: A finding for each type of operation, or each subject, that was examined.
     """
 
@@ -44,6 +46,7 @@ class Outcome:
     caveat: Caveat | None = None
     replacement: RunResult | None = None
     is_extended: bool = False
+    remarks: tuple[Remark, ...] = field(default=(), kw_only=True)
     details: Mapping[object, str] = field(default_factory=dict)
 
 

@@ -18,8 +18,10 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import cache, cached_property, partial
 
+from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain.protocols.values import MINUTE
 from splitbrain.scenarios.checks import recovers, tolerance
+from splitbrain.scenarios.checks.advised_results import with_problem
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.rerun_scope import scope_of
 from splitbrain.scenarios.checks.rounding import round_up
@@ -27,7 +29,7 @@ from splitbrain.scenarios.checks.unknown_bounds import bounds_of, calm_from_us
 from splitbrain.scenarios.model import CheckSpec, Scenario, has_auto, split_entry
 from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.process.profiles import profile_of_kinds
-from splitbrain.scenarios.runs.caveats import Caveat
+from splitbrain.scenarios.runs.caveats import BOUND_FACTOR, Caveat
 from splitbrain.scenarios.runs.fitting_record import FAIR_BOUND, fitting_of
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.verdict.conclusion import check_with
@@ -167,7 +169,8 @@ def examine(run: RunResult, deadlines: list[Deadline], simulator: Simulator) -> 
         recovers.set_result(run, decided[recovers.NAME])
     text = ". ".join(dict.fromkeys(decided[deadline.name].why for deadline in withdrawn))
     has_held = any(isinstance(result, Ok) for result in decided.values())
-    return Outcome(text, caveat=Caveat("longer-bound", text) if has_held else None)
+    caveat = Caveat("longer-bound", text) if has_held else None
+    return Outcome(text, caveat=caveat, remarks=tuple(examination.longer_bounds))
 
 
 class _Examination:
@@ -183,6 +186,7 @@ class _Examination:
         self._is_demo = not _tests_a_class(run.scenario)
         self._missed_by_control: dict[int, set[str]] = {}
         self._longer = cache(self._run_longer)
+        self.longer_bounds: list[Remark] = []  # one for each check that holds with a longer bound
 
     def decide(self, deadline: Deadline) -> Result:
         """Return the result that a check gets in place of its violation, which may be that."""
@@ -213,14 +217,19 @@ class _Examination:
         factor = 2
         while not isinstance(result := self._result_with(deadline, factor), Ok):
             factor *= 2
-        why = f"{unfair.why}. The check holds with `{self._overrides(deadline, factor)}`"
+        remark = Remark(unfair.why, Kind.PROBLEM, remedy=self._overrides(deadline, factor))
+        remark = replace(remark, sentence=f"{unfair.why}. The check holds with `{remark.options}`")
         if control is None:
             is_as_quick = self._has_base
         else:  # where the bundled class fails a bound, it needs more than that
             if factor > MARGIN:
                 control = self._control(deadline, factor // MARGIN)
             is_as_quick = control.answer == "fails"
-        return replace(result if is_as_quick else unfair, why=why)
+        if not is_as_quick:
+            return with_problem(unfair, remark)
+        self.longer_bounds.append(replace(remark, kind=Kind.LIMIT))
+        facts = {**result.facts(), BOUND_FACTOR: factor}
+        return replace(result, why=str(remark), evidence=facts)
 
     def _withdrawn(self, deadline: Deadline, control: Finding | None) -> Result:
         if control is not None and control.answer == "cannot-run":
@@ -313,13 +322,13 @@ class _Examination:
         # A longer run may have fewer results, or only that of an exception.
         return dict(results).get(deadline.name, next(of_check, deadline.result))
 
-    def _overrides(self, deadline: Deadline, factor: int) -> str:
+    def _overrides(self, deadline: Deadline, factor: int) -> dict[str, str]:
         duration = format_duration(self._variant(deadline.name, factor).duration_us)
         if deadline.spec is None or not deadline.bound_us:
-            return f"--set duration={duration}"
+            return {"duration": duration}
         index = self._same.checks.index(deadline.spec)
         bound = format_duration(factor * deadline.bound_us)
-        return f"--set checks.{index}.bound={bound} --set duration={duration}"
+        return {f"checks.{index}.bound": bound, "duration": duration}
 
 
 def _longest_new_timer_us(scenario: Scenario) -> int:

@@ -10,13 +10,14 @@ from collections.abc import Iterator, Mapping
 from functools import cached_property
 from typing import NamedTuple
 
+from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain._runtime.text import pluralize
 from splitbrain.scenarios.checks import recovers, tolerance
 from splitbrain.scenarios.checks.client_queues import answerable_calls
 from splitbrain.scenarios.checks.connectivity import lasting_records
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
 from splitbrain.scenarios.checks.histories import operations_of
-from splitbrain.scenarios.runs.caveats import Caveat
+from splitbrain.scenarios.runs.caveats import SERVICE_CAVEATS, Caveat
 from splitbrain.scenarios.runs.idle_faults import idle_fault_caveat
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.verdict.experiment import NOT_OWED, Name, Outcome, is_violated
@@ -31,6 +32,7 @@ Calls = list[OperationRecord]
 class _Note(NamedTuple):
     text: str
     caveat: Caveat | None = None
+    kind: Kind = Kind.LIMIT
 
     @classmethod
     def of(cls, caveat: Caveat) -> _Note:
@@ -58,6 +60,34 @@ class Notes:
         """Return the text of each note."""
         return tuple(note.text for note in self._all(only_caveats=False))
 
+    def remarks(self) -> Iterator[Remark]:
+        """Yield the notes as remarks."""
+        outcomes = self._outcomes.values()
+        with_remedies = {outcome.caveat: outcome.remarks for outcome in outcomes if outcome.caveat}
+        for note in self._all(only_caveats=False):
+            if note.caveat is None:
+                yield Remark(note.text, note.kind)
+            elif remarks := with_remedies.get(note.caveat):
+                yield from remarks
+            elif note.caveat == self._late.caveat:  # the timeline has the rest of that note
+                yield Remark(note.caveat.text, Kind.LIMIT, sentence=note.text)
+            else:
+                yield Remark(note.text, Kind.LIMIT)
+
+    def has_recovered(self) -> bool:
+        """Return whether ``recovers`` demanded service after a fault, and got all of it."""
+        if self._has_finding() or any(one.kind in SERVICE_CAVEATS for one in self.caveats()):
+            return False
+        if self._since_us is None or not recovers.is_enabled(self._run.scenario):
+            return False
+        if self._late.is_extended:
+            return True
+        if recovers.recovery_of(self._run) is None:
+            return False
+        if self._probes:  # a finding is about a type that was excused
+            return not any(finding for probe in self._probes for finding in probe.details.values())
+        return self.is_service_back()
+
     def caveats(self) -> tuple[Caveat, ...]:
         """Return the distinct caveats. They seldom need the timeline, which is costly."""
         notes = self._all(only_caveats=True)
@@ -84,7 +114,7 @@ class Notes:
     def _all(self, *, only_caveats: bool) -> list[_Note]:
         unmet = self._outcomes.get("bound-control", NOT_OWED)
         if unmet.replacement is not None:
-            return [_Note(unmet.text)]
+            return [_Note(unmet.text, kind=Kind.PREMISE)]
         if self._has_finding():
             return []
         if self.late_summary:
@@ -110,7 +140,9 @@ class Notes:
             return [note.after("an outage lasts until the end of the run")]
         if self._lacks_late_success():
             return [note.after("no transaction succeeded after the last fault")]
-        return [note] if note.caveat or lasting_records(self._run) else []
+        if note.caveat:
+            return [note]
+        return [note._replace(kind=Kind.DETAIL)] if lasting_records(self._run) else []
 
     def _on_recovery(self, only_caveats: bool) -> list[_Note]:
         run = self._run

@@ -31,9 +31,10 @@ from typing import NamedTuple, Self
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks import recovers, tolerance
+from splitbrain.scenarios.checks.advised_results import relaxation, with_relaxation
 from splitbrain.scenarios.checks.connectivity import lasting_records
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
-from splitbrain.scenarios.checks.recovery_period import SWITCH_OFF, name_types
+from splitbrain.scenarios.checks.recovery_period import WITHOUT_CHECK, name_types
 from splitbrain.scenarios.checks.rerun_scope import scope_of
 from splitbrain.scenarios.checks.service_limits import is_raft
 from splitbrain.scenarios.checks.unanswered_calls import (
@@ -75,7 +76,7 @@ _REPETITIONS = 7
 _SILENT_REPETITIONS = 5
 _TICKS = 256  # the steps of a wait
 _TICKS_PER_ATTEMPT = 16
-_ALLOW_SILENCE = f"If that is correct, pass {SWITCH_OFF}"
+_ALLOW_SILENCE = relaxation("that is correct", WITHOUT_CHECK)
 
 Calls = list[OperationRecord]
 
@@ -280,15 +281,18 @@ class Silence(Experiment):
             answered = {(call.node, type(call.call)) for call in run.history if is_answered(call)}
             if any((call.node, type(call.call)) in answered for call in calls):
                 evidence = f"some calls of {evidence}"
-            why = f"{name} gives no answer to {evidence}. {_ALLOW_SILENCE}"
+            why = f"{name} gives no answer to {evidence}"
+            advice = _ALLOW_SILENCE
         else:
-            why = f"{name} always refuses {evidence}. {recovers.allow_refusal(scenario, kinds)}"
+            why = f"{name} always refuses {evidence}"
+            advice = recovers.allow_refusal(scenario, kinds)
         nodes = dict.fromkeys(call.node for call in calls)
         witnesses = [one for one in self.suspects if type(one.call) in kinds and one.node in nodes]
         shown = witnesses[:_MIN_UNANSWERED]  # an explanation may mark the step of either
-        return Evidence().violate(
+        violation = Evidence().violate(
             recovers.RECOVERS, why, nodes, self.end_us, operations=shown, summary=why
         )
+        return with_relaxation(violation, advice)
 
 
 @dataclass

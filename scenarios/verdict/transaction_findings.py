@@ -5,8 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
+from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain._runtime.text import join_first, join_with_and
 from splitbrain.scenarios.checks import recovers
+from splitbrain.scenarios.checks.advised_results import relaxation, with_problem, with_relaxation
 from splitbrain.scenarios.checks.failed_operations import describe_failures
 from splitbrain.scenarios.checks.owed_transactions import OwedTransactions, is_read_only
 from splitbrain.scenarios.checks.recovery_period import TOLERATE_NONE
@@ -25,7 +27,7 @@ if TYPE_CHECKING:
     from splitbrain.sim.check.result import Result
 
 _MAX_NAMED_KEYS = 4
-_OPT_OUT = f"pass {TOLERATE_NONE}"
+_OPT_OUT = relaxation("that is correct", TOLERATE_NONE)
 
 
 def describe_longer_run(run: RunResult) -> str:
@@ -49,12 +51,12 @@ def report_failed_commit(
         f"{last.node} cannot commit a {kind} on {keys}, although its nodes are up and connected, "
         f"and no message is lost from {format_duration(calm_us)} on: "
         f"{recovers.describe_calls(run, attempts)}. It commits in a new cluster, so look for a "
-        "lock that is never released, or a node that never resumes its service. If that is "
-        f"correct, {_OPT_OUT}"
+        "lock that is never released, or a node that never resumes its service"
     )
-    return Evidence().violate(
+    violation = Evidence().violate(
         recovers.RECOVERS, why, [last.node], run.end_us, operations=[last], summary=why
     )
+    return with_relaxation(violation, _OPT_OUT)
 
 
 def describe_departure(run: RunResult, calls: Sequence[OperationRecord]) -> str:
@@ -85,8 +87,9 @@ def report_no_commit(
         calls = recovers.describe_calls(run, owed.similar_calls(failed))
         absence = f"no transaction that needs {nodes} has committed: {calls}"
         # Switching the check off is no remedy for this, since still nothing would commit.
-        if not departure and (late_votes := next(vote_warnings(run), "")):
-            return Evidence().lacks(SERVICE_RESUMES, f"{absence}; {late_votes}")
+        if not departure and (late_votes := next(vote_warnings(run), None)):
+            problem = Remark(absence, Kind.PROBLEM, sentence=f"{absence}; {late_votes}")
+            return with_problem(Evidence().lacks(SERVICE_RESUMES, absence), problem)
         cause = (
             "one fails even in a new cluster without faults, so look for a bug in the voting, or "
             "a `vote_timeout` below the round trip"
@@ -95,7 +98,8 @@ def report_no_commit(
 
 
 def _inconclusive(why: str) -> Result:
-    return Evidence().lacks(SERVICE_RESUMES, f"{why}. If that is correct, {_OPT_OUT}")
+    problem = Remark(why, Kind.PROBLEM, advice=str(_OPT_OUT))
+    return with_problem(Evidence().lacks(SERVICE_RESUMES, why), problem)
 
 
 def report_resend(run: RunResult, resend: Resend, calm_us: int) -> Result:
@@ -106,8 +110,11 @@ def report_resend(run: RunResult, resend: Resend, calm_us: int) -> Result:
         f"{resend.src} still sends {type(resend.message).__name__} for the finished transaction "
         f"{name} to {resend.dst}, although all nodes are up and connected, and no message is lost "
         f"from {format_duration(calm_us)} on. Look for an acknowledgement that is never sent or "
-        "never counted, or a timer that is never cancelled. If the retransmissions are intended, "
-        f"{_OPT_OUT}"
+        "never counted, or a timer that is never cancelled"
     )
     nodes = [resend.src, resend.dst]
-    return Evidence().violate(recovers.QUIESCENCE, why, nodes, resend.at_us, keys=[tx], summary=why)
+    violation = Evidence().violate(
+        recovers.QUIESCENCE, why, nodes, resend.at_us, keys=[tx], summary=why
+    )
+    advice = relaxation("the retransmissions are intended", TOLERATE_NONE)
+    return with_relaxation(violation, advice)

@@ -14,7 +14,9 @@ from __future__ import annotations
 from dataclasses import replace
 from functools import partial
 
+from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain.protocols.values import MINUTE
+from splitbrain.scenarios.checks.advised_results import with_problem
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.rounding import round_up
 from splitbrain.scenarios.checks.unknown_bounds import Unmet, bounds_of, calm_from_us
@@ -44,7 +46,10 @@ _check = partial(check_with, ())
 def left_out(unmet: list[Unmet]) -> Outcome:
     """Return the outcome for guarantees that cannot be examined."""
     text = ". ".join(one.result.why for one in unmet)
-    return Outcome(text, caveat=Caveat("guarantee-not-seen", text) if unmet else None)
+    problems = (one.result.problem or Remark(one.result.why) for one in unmet)
+    remarks = tuple(replace(problem, kind=Kind.LIMIT) for problem in problems)
+    caveat = Caveat("guarantee-not-seen", text) if unmet else None
+    return Outcome(text, caveat=caveat, remarks=remarks)
 
 
 def examine(run: RunResult, simulator: Simulator) -> Outcome:
@@ -56,8 +61,9 @@ def examine(run: RunResult, simulator: Simulator) -> Outcome:
             outcome = _examine(run, unmet, simulator)
             if outcome.replacement is not None:
                 return outcome
-            why = f"{unmet.result.why}; {outcome.text}"
-            unmet = unmet._replace(result=replace(unmet.result, why=why))
+            remedy = outcome.remarks[0].remedy if outcome.remarks else {}
+            problem = Remark(unmet.result.why, Kind.PROBLEM, remedy=remedy, advice=outcome.text)
+            unmet = unmet._replace(result=with_problem(unmet.result, problem))
         explained.append(unmet)
     outcome = left_out(explained)
     if is_all_unmet:  # nothing else was checked, so this is the verdict's reason
@@ -94,14 +100,14 @@ def _examine(run: RunResult, unmet: Unmet, simulator: Simulator) -> Outcome:
 
     verdicts = _verdicts(simulator.run_variant(longer, run.seed, check=_check), spec)
     if verdicts == {"ok"}:
-        return Outcome(f"it is met with `duration: {duration}`")
+        return _met_with(duration)
     if "violated" not in verdicts:
         return Outcome(f"a run of {duration} cannot decide it either")
     if is_bundled:
         # The user would run it without a bound, and it may be seen to hold after ours has expired.
         unbounded = simulator.run_variant(replace(longer, checks=(spec,)), run.seed, check=_check)
         if not unbounded.unmet:
-            return Outcome(f"it is met with `duration: {duration}`")
+            return _met_with(duration)
         remedy = remedy_for_topology(run, spec.id)
         return Outcome(f"a run of {duration} does not meet it either; {remedy}")
     seeds = seeds_from(run.seed)
@@ -124,6 +130,11 @@ def _examine(run: RunResult, unmet: Unmet, simulator: Simulator) -> Outcome:
         f"{CONTROL_SEEDS} of {CONTROL_SEEDS} seeds, and this one misses it in all of them"
     )
     return Outcome(text, replacement=result)
+
+
+def _met_with(duration: str) -> Outcome:
+    text = f"it is met with `duration: {duration}`"
+    return Outcome(text, remarks=(Remark(text, remedy={"duration": duration}),))
 
 
 def with_only(run: RunResult, spec: CheckSpec, bound_us: int, duration_us: int) -> Scenario:

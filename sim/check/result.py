@@ -15,6 +15,7 @@ from dataclasses import dataclass, field, fields
 from typing import TYPE_CHECKING, Any, ClassVar, Literal, NamedTuple, NoReturn, TypeAlias
 
 if TYPE_CHECKING:
+    from splitbrain._runtime.remarks import Remark
     from splitbrain.sim.history.operations import Operation
 
 Verdict: TypeAlias = Literal["ok", "violated", "unknown"]
@@ -263,12 +264,16 @@ class Ok(_ResultBase):
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Violated(_ResultBase):
-    """The property was violated: ``rule`` says which one, and ``counterexample`` where."""
+    """The property was violated: ``rule`` says which one, and ``counterexample`` where.
+
+    ``relaxation`` is internal. It says how to demand less, and so does the end of ``why``.
+    """
 
     verdict: ClassVar[Verdict] = "violated"
     why: str
     counterexample: Counterexample
     detail: str = field(default="", repr=False, compare=False, kw_only=True)
+    relaxation: Remark | None = field(default=None, repr=False, compare=False, kw_only=True)
 
     @property
     def happened(self) -> str:
@@ -294,13 +299,15 @@ class Unknown(_ResultBase):
     ``vacuous`` is True if the only reason is that too little happened, for example that no
     operation completed. It is False if there was something to check that could not be decided, for
     example because a search ran out of budget. If the check is waiting for a deadline, ``due_us``
-    is that time; otherwise it is 0.
+    is that time; otherwise it is 0. ``problem`` is internal, and divides ``why`` into the reason
+    and its remedy.
     """
 
     verdict: ClassVar[Verdict] = "unknown"
     why: str
     vacuous: bool = field(default=False, repr=False, compare=False, kw_only=True)
     due_us: int = field(default=0, repr=False, compare=False, kw_only=True)
+    problem: Remark | None = field(default=None, repr=False, compare=False, kw_only=True)
 
     def to_json(self) -> dict[str, object]:
         """Return the result as a JSON-serializable dict."""

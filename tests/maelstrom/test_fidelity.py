@@ -10,7 +10,7 @@ from random import Random
 import pytest
 
 from splitbrain.protocols.values import Map
-from splitbrain.report.maelstrom import missing_key_lines
+from splitbrain.report.maelstrom import missing_key_remarks
 from splitbrain.scenarios.checks.maelstrom_isolation import (
     check_isolation,
     parse_consistency_models,
@@ -112,7 +112,7 @@ def test_hash_of_a_variable_cannot_be_reproduced_by_another_user(tmp_path, monke
 
 def test_scenario_is_told_only_the_keys_that_it_omits():
     traffic = {"maelstrom": "kafka", "msg_ids": "global"}
-    (line,) = missing_key_lines({"protocol": "maelstrom", "traffic": traffic})
+    (line,) = map(str, missing_key_remarks({"protocol": "maelstrom", "traffic": traffic}))
     assert all(key in line for key in ("await_setup", "read_interval", "empty_polls"))
     assert "msg_ids" not in line
 

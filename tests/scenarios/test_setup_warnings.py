@@ -5,7 +5,6 @@ import warnings
 import pytest
 
 import splitbrain as sb
-from splitbrain.report.run_summary import caveats
 
 PROPOSE = {"workload": [{"at": "0s", "node": "n1", "invoke": "Propose", "with": {"value": 1}}]}
 WRITE = {"write": {"n2/x": 1, "n3/y": 1}}
@@ -28,7 +27,7 @@ def test_timeout_below_the_interval_is_a_line_of_the_report():
     (warning,) = result.setup_warnings
     assert "fixed (3s) is below the heartbeat interval (5s)" in warning
     assert result.to_json()["warnings"] == [{"message": warning}]
-    assert next(caveats(result, result.to_json())).startswith("warning: the timeout of")
+    assert "\n  warning: the timeout of" in str(result)
 
 
 def test_one_slow_sender_gets_advice_on_the_timeout_and_not_on_the_grace():

@@ -25,7 +25,8 @@ from splitbrain.scenarios.runs.run_directory import (
     runs_folder,
 )
 from splitbrain.scenarios.runtime_choice import run_with_chosen_runtimes
-from splitbrain.scenarios.setup_warnings import setup_warnings
+from splitbrain.scenarios.setup_warnings import setup_remarks
+from splitbrain.scenarios.timing_warnings import timing_warnings
 from splitbrain.scenarios.verdict import name_stranded
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.programs.lifecycle import CannotRun
@@ -146,7 +147,10 @@ def _simulate(
     """Run in the simulator, and confirm a program's failure."""
     result = runner.run_scenario(scenario, seed, raises=False, **options)
     warn_of_client_queues(result)
-    result.setup_warnings = setup_warnings(result)
+    setup = setup_remarks(result)
+    result.setup_warnings = tuple(map(str, setup))
+    timing = timing_warnings(result) if result.cluster.warnings else []  # Python warnings too
+    result.setup_remarks = (*timing, *setup)
     name_stranded(result, runner.ScenarioSimulator())
     result.recovery_notes = result.conclusion.notes
     if confirms:

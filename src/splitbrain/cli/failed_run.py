@@ -1,4 +1,4 @@
-"""Stores a failed run and prints its verdict, and only then makes the reruns that explain it.
+"""Stores a failed run and announces its verdict, and only then makes the reruns that explain it.
 
 The reruns may take many times as long as the run. Ctrl-C during them costs only their findings.
 """
@@ -14,6 +14,7 @@ from splitbrain.cli.common import note, print_json, print_report
 from splitbrain.cli.error_handling import close_quietly
 from splitbrain.report import run_brief, run_summary
 from splitbrain.report.explanation import explain, without_reruns
+from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.result import RunResult
 
@@ -37,19 +38,20 @@ class FailedRun:
         """Whether `store` has succeeded."""
         return self._stored is not None
 
-    def print_verdict(self, *, verbose: bool) -> None:
-        """Print the report as far as the verdict."""
-        report = run_summary if verbose else run_brief
-        with without_reruns(self._run):
-            print_report(report.up_to_verdict(self._run))
+    def print_heading(self) -> None:
+        """Print the start of the report. Its story has to wait for the reruns."""
+        print_report(run_brief.heading_lines(self._run))
+
+    def announce_reruns(self) -> None:
+        """Give the verdict on stderr, so that nobody has to wait for it."""
+        kind, _ = failures(self._run)[0]
+        note(f"found a violation ({kind}); rerunning the seed to explain it")
 
     def print_explanation(self, *, verbose: bool) -> None:
         """Print the rest of the report, unless a reader such as ``grep -q`` has seen enough."""
+        details = run_summary.details(self._run, self._folder) if verbose else None
         try:
-            if verbose:
-                print_report(run_summary.after_verdict(self._run, self._folder))
-            else:
-                print_report(run_brief.after_verdict(self._run))
+            print_report(run_brief.after_heading(self._run, details))
         except BrokenPipeError:
             close_quietly()
 

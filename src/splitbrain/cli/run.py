@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import warnings
 from collections.abc import Iterable, Sequence
 from contextlib import ExitStack, suppress
 from dataclasses import dataclass, replace
@@ -254,7 +255,7 @@ def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
         plot_in_background,
     )
     from splitbrain.report.needed_options import needs_lines
-    from splitbrain.report.run_brief import brief_report, next_commands
+    from splitbrain.report.run_brief import brief_report, next_commands, plot_lines
     from splitbrain.report.run_summary import last_lines, location_lines, report, speed
     from splitbrain.scenarios.checks.violation_kinds import failures
     from splitbrain.views.artifacts import add_figures
@@ -270,7 +271,7 @@ def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
             painter = meanwhile.enter_context(early_painter(scenario))
         folder, failed = settings.out, None
         try:
-            run = _execute(scenario, seeds[0], settings)
+            run = _execute_for_report(scenario, seeds[0], settings)
             folder = folder or new_run_folder(run, overridden=settings.overridden)
             if failures(run):
                 failed = _report_verdict_and_rerun(run, folder, settings)
@@ -299,7 +300,9 @@ def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
         if not settings.as_json:
             if needs:
                 _print_footer(["", *needs_lines([needs])])
-            _print_footer(location_lines(result) if verbose else next_commands(result, run))
+            _print_footer(
+                [*next_commands(result, run), *(location_lines(result) if verbose else ())]
+            )
             _suggest_missing_sections(run)
         if settings.plot is not None:
             draw_into(run, settings.plot)
@@ -308,14 +311,30 @@ def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
             add_figures(result, drawn)
     if settings.as_json:
         print_json(result | needs)
-    elif verbose:
-        _print_footer(last_lines(result))
-    elif plots := result["artifacts"]["figures"]:
-        others = [f"also:     {plot}" for plot in plots[1:] if plot.endswith(".png")]
-        _print_footer([f"plot:     {plots[0]}", *others])
+    else:
+        _print_footer(last_lines(result) if verbose else plot_lines(result))
     if verbose and not settings.silent and settings.on == "simulator":
         note(speed(run))
     return worst_exit_code([run.verdict.verdict])
+
+
+def _execute_for_report(scenario: Scenario, seed: int, settings: Settings) -> RunResult:
+    """Run a seed, and keep the Python warnings that its report will state off stderr."""
+    # A program's warnings must not wait for the end of its run.
+    if settings.as_json or settings.on != "simulator" or scenario.kinds.has_programs:
+        return _execute(scenario, seed, settings)
+    reported: set[str] = set()
+    issued: list[warnings.WarningMessage] = []
+    try:
+        with warnings.catch_warnings(record=True) as issued:
+            run = _execute(scenario, seed, settings)
+        if run.error is None:
+            reported.update(map(str, run.setup_remarks))
+        return run
+    finally:
+        for one in issued:
+            if str(one.message) not in reported:
+                warnings.showwarning(one.message, one.category, one.filename, one.lineno)
 
 
 def _report_verdict_and_rerun(run: RunResult, folder: Path, settings: Settings) -> FailedRun:
@@ -324,7 +343,9 @@ def _report_verdict_and_rerun(run: RunResult, folder: Path, settings: Settings) 
     failed = FailedRun(run, folder)
     failed.store()
     if not settings.as_json and run.error is None:
-        failed.print_verdict(verbose=settings.verbose)
+        failed.print_heading()
+        if not settings.silent:
+            failed.announce_reruns()
     try:
         failed.rerun()
     except KeyboardInterrupt:

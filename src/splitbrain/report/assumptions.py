@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import Any
 
+from splitbrain._runtime.remarks import Kind, Remark, of_kind
 from splitbrain.report.sanitize import one_line
 from splitbrain.scenarios.model import AUTO, Completion, Omission, Scenario
 from splitbrain.sim.validation import format_flow
@@ -20,6 +21,18 @@ def supposition_lines(supposition: str) -> Iterator[str]:
     if supposition:
         yield from textwrap.wrap(one_line(supposition), _WIDTH, break_on_hyphens=False)
         yield ""
+
+
+def assumption_remarks(scenario: Scenario) -> Iterator[Remark]:
+    """Yield what ``checks: auto`` left out, and what it assumed that changes the protocol."""
+    if (completion := scenario.completion) is None:
+        return
+    written = completion.written.get("parameters") or {}
+    parameters = completion.assumed.get("parameters", {})
+    if added := {key: value for key, value in parameters.items() if key not in written}:
+        yield Remark(f"assumed parameters: {format_flow(added)}", Kind.PREMISE)
+    yield from completion.limits
+    yield from of_kind(Kind.LIMIT, completion.notes)
 
 
 def assumption_lines(scenario: Scenario, *, is_brief: bool = False) -> Iterator[str]:
@@ -50,6 +63,15 @@ def completion_lines(completion: Completion | None, *, is_brief: bool = False) -
     if completion is None:
         return
     yield from _caveat_lines(completion)
+    yield from assumed_section_lines(completion, is_brief=is_brief)
+
+
+def assumed_section_lines(
+    completion: Completion | None, *, is_brief: bool = False
+) -> Iterator[str]:
+    """Yield the sections that were assumed."""
+    if completion is None:
+        return
     heading = "assumed:"
     if completion.written.get("nemesis") == AUTO:
         heading = "assumed, before `nemesis: auto` fits the duration and the load to each seed:"

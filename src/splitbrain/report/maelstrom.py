@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from splitbrain._runtime.remarks import Kind, Remark
+
 
 def maelstrom_lines(_: str, found: Mapping[str, Any]) -> Iterator[str]:
     """Yield the runtime, the numbers that the challenges set targets for, and any notes."""
@@ -25,7 +27,7 @@ def maelstrom_lines(_: str, found: Mapping[str, Any]) -> Iterator[str]:
     yield from (f"{label:16}{text}" for label, text in rows)
 
 
-def missing_key_lines(raw: Mapping[str, Any]) -> Iterator[str]:
+def missing_key_remarks(raw: Mapping[str, Any]) -> Iterator[Remark]:
     """Name the keys that a scenario, given as plain data, omits but ``maelstrom test`` sets."""
     traffic = raw.get("traffic")
     parameters = raw.get("parameters") or {}
@@ -40,4 +42,6 @@ def missing_key_lines(raw: Mapping[str, Any]) -> Iterator[str]:
         keys.append((traffic, "traffic", "empty_polls", "true"))
     missing = [f"{path}.{key}: {value}" for given, path, key, value in keys if key not in given]
     if missing:
-        yield f"note:     to test the program as Maelstrom would, set {', '.join(missing)}"
+        yield Remark(
+            f"to test the program as Maelstrom would, set {', '.join(missing)}", Kind.PREMISE
+        )

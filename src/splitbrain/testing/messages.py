@@ -14,7 +14,7 @@ from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.sanitize import one_line, printable
 from splitbrain.scenarios import releases
 from splitbrain.scenarios.checks.violation_kinds import failures
-from splitbrain.scenarios.runs.broken_rules import broken_rule_notes
+from splitbrain.scenarios.runs.broken_rules import broken_rule_remarks
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.unchecked_logs import unchecked_log_notes
 from splitbrain.search.campaign.caveat_fields import caveat_fields
@@ -51,7 +51,7 @@ def violation_message(run: RunResult) -> str:
     if words not in text:
         text += f"\n\nverdict: {printable(words)}"
     experiment_notes = () if run.conclusion is None else run.conclusion.notes
-    for note in (*experiment_notes, *broken_rule_notes(run)):
+    for note in (*experiment_notes, *map(str, broken_rule_remarks(run))):
         text += f"\n\nnote: {printable(note)}"
     return text
 
@@ -141,7 +141,7 @@ def caveat_row(run: RunResult) -> dict[str, Any]:
     row = caveat_fields(run)
     if run.passed:  # a campaign does not count these, since they are true of all of its seeds
         caveats = row.setdefault("caveats", [])
-        for text in broken_rule_notes(run):
+        for text in map(str, broken_rule_remarks(run)):
             caveats.append({"kind": "rules-excepted", "text": text})
         for text in unchecked_log_notes(run.scenario):
             caveats.append({"kind": "log-not-checked", "text": text})

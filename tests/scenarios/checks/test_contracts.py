@@ -167,7 +167,7 @@ def test_unreadable_optional_field_is_reported_as_skipped() -> None:
     skipped = {one["invariant"]: one["needs"] for one in run.to_json()["checks"][0]["skipped"]}
     assert run.passed and "log matching" not in skipped
     assert "`match_index`" in skipped["match is monotone"]
-    assert skipped["match is monotone"] in "".join(report(run, "x"))
+    assert skipped["match is monotone"] in " ".join(" ".join(report(run, "x")).split())
 
 
 @pytest.mark.parametrize("role", ["leader", "LEADER", Word.Leader])

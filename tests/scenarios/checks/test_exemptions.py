@@ -194,8 +194,8 @@ BYSTANDER_PAUSE = {"at": "100ms", "for": "1ms", "pause": "n3"}
 @pytest.mark.parametrize("protocol", ["AbortsUnanimous", "2pc"])
 def test_report_says_that_a_fault_switched_ac4_off(protocol):
     text = verbose_report(sb.run(transact(protocol, [BYSTANDER_PAUSE]), seed=1))
-    assert "not evaluated by atomic-commit" in text
-    assert "needs a run without faults or lost messages" in text
+    assert "not checked: AC4" in text
+    assert "atomic-commit needs a run without faults or lost messages" in text
 
 
 @pytest.mark.parametrize("faults", [[BYSTANDER_PAUSE], []], ids=["faults", "no faults"])

@@ -7,7 +7,7 @@ import splitbrain as sb
 from splitbrain import MS, SECOND
 from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.reading.drawn_configurations import validating_values_late
-from splitbrain.scenarios.runs.fitting_record import fitting_notes, parse_fitting
+from splitbrain.scenarios.runs.fitting_record import fitting_remarks, parse_fitting
 from splitbrain.sim.units import parse_duration
 from splitbrain.sim.validation import FieldError
 from splitbrain.testing import scenarios
@@ -114,7 +114,7 @@ def test_a_long_vote_timeout_does_not_stretch_a_long_outage(release, outage_s):
 
 @pytest.mark.moderate
 def test_the_report_names_the_inherited_timers_that_are_replaced():
-    notes = fitting_notes(sb.load("fuzz-2pc", protocol=own.SlowCommit))
+    notes = map(str, fitting_remarks(sb.load("fuzz-2pc", protocol=own.SlowCommit)))
     assert any("inherits: inquire is 2s;" in note for note in notes)
 
 
@@ -230,7 +230,7 @@ def test_the_report_names_the_defaults_and_the_factor():
 @pytest.mark.moderate
 @pytest.mark.parametrize(("cls", "is_checked"), [(own.OneContact, False), (own.EndlessRumor, True)])
 def test_the_report_says_if_the_k_of_a_class_leaves_delivery_unchecked(cls, is_checked):
-    notes = fitting_notes(sb.load("fuzz-gossip", protocol=cls))
+    notes = map(str, fitting_remarks(sb.load("fuzz-gossip", protocol=cls)))
     assert any("delivery was not checked" in note for note in notes) != is_checked
 
 

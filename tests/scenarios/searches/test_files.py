@@ -12,7 +12,7 @@ from splitbrain.protocols.dissemination.rumor import RumorMongering
 from splitbrain.scenarios.loader import find, load_scenario, scenario_of
 from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.releases import CURRENT, Release
-from splitbrain.scenarios.runs.fitting_record import fitting_notes
+from splitbrain.scenarios.runs.fitting_record import fitting_remarks
 from splitbrain.scenarios.searches import files
 from splitbrain.scenarios.searches.class_fitting import fitted_data
 from splitbrain.testing.local_code import with_named_code
@@ -60,9 +60,9 @@ def test_search_that_a_release_lacked_is_read_from_its_current_file():
 def test_copy_of_a_search_says_that_it_replaces_the_defaults_of_a_class(tmp_path):
     copy = shutil.copy(find("fuzz-gossip"), tmp_path)
     change = f"protocol={__name__}:Patient"
-    (note,) = fitting_notes(load_scenario(copy, [change]))
+    (note,) = map(str, fitting_remarks(load_scenario(copy, [change])))
     assert note.startswith("this scenario replaces Patient's own period")
-    (note,) = fitting_notes(load_scenario("fuzz-gossip", [change]))
+    (note,) = map(str, fitting_remarks(load_scenario("fuzz-gossip", [change])))
     assert note.startswith("every seed keeps Patient's own period")
 
 

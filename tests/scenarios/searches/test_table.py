@@ -9,7 +9,7 @@ import splitbrain as sb
 from splitbrain.cli import main
 from splitbrain.scenarios.process.registry import PROTOCOLS
 from splitbrain.scenarios.reading.drawn_configurations import validating_values_late
-from splitbrain.scenarios.runs.fitting_record import fitting_notes, fitting_of
+from splitbrain.scenarios.runs.fitting_record import fitting_of, fitting_remarks
 from splitbrain.scenarios.searches.table import SEARCHES
 from splitbrain.search.campaign.weaker_checks import weaker_check_notes
 from tests.scenarios.searches import subclasses as own
@@ -93,7 +93,7 @@ def test_clients_send_the_commands_of_the_machine_of_the_class():
 def test_other_kinds_of_node_get_a_default_that_they_share():
     scenario = sb.load(own.SlowPrimaryBackup)
     assert scenario.for_seed(1).maker()("vs").ping_interval_us == sb.SECOND
-    assert "SlowPrimaryBackup's own ping_interval" in next(fitting_notes(scenario))
+    assert "SlowPrimaryBackup's own ping_interval" in str(next(fitting_remarks(scenario)))
 
 
 def test_override_of_an_alias_replaces_the_default_of_its_field():

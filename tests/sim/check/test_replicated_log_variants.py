@@ -8,7 +8,6 @@ from hypothesis import strategies as st
 import splitbrain as sb
 from benchmarks.changes.raft_variants import VARIANTS, Everywhere, Flexible
 from splitbrain.protocols.consensus.raft.server import RaftServer
-from splitbrain.report.many_runs import note_lines
 from splitbrain.scenarios.loader import from_value, load_scenario
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.runner import run_scenario
@@ -44,8 +43,13 @@ def run(server, *faults, **keys):
 
 
 def note_of(result):
-    (note,) = (note for note in result.notes if "never ran" not in note)
-    return note
+    return ". ".join(note for note in result.notes if "never ran" not in note)
+
+
+def offered_check(result):
+    """Return the entry of `checks` that the offered override gives."""
+    (remedy,) = (remark.remedy for remark in result.noted if remark.remedy)
+    return {"replicated-log": {"except": yaml.safe_load(remedy["checks.replicated-log.except"])}}
 
 
 # n1 and n2 go on alone, and then n3 campaigns among the other three.
@@ -68,8 +72,7 @@ def test_the_note_of_a_harmless_run_warns_and_prints_a_line_that_makes_it_pass()
     result = run(Flexible, SPLIT, OTHERS_CAMPAIGN)
     assert result.verdict.rule == COMMIT_MAJORITY
     assert "no guarantee" in note_of(result) and "real bugs look the same" in note_of(result)
-    *_, line = note_lines({"notes": [note_of(result)]})
-    again = run(Flexible, SPLIT, OTHERS_CAMPAIGN, checks=[yaml.safe_load(line)])
+    again = run(Flexible, SPLIT, OTHERS_CAMPAIGN, checks=[offered_check(result)])
     assert again.passed
     assert COMMIT_MAJORITY in note_of(again) and COMMIT_MAJORITY in again.verdict.why
     assert COMMIT_MAJORITY not in again.verdict.counts
@@ -77,7 +80,7 @@ def test_the_note_of_a_harmless_run_warns_and_prints_a_line_that_makes_it_pass()
 
 def test_the_printed_line_keeps_the_rules_that_were_excepted_already():
     result = run(Flexible, SPLIT, excepted=["match < next"])
-    assert note_of(result).endswith(f"{{except: [{COMMIT_MAJORITY}, match < next]}}")
+    assert f".except=[{COMMIT_MAJORITY}, match < next]" in note_of(result)
 
 
 def test_no_line_is_offered_if_another_check_fails_too():
@@ -111,8 +114,8 @@ def test_a_campaign_counts_the_runs_in_which_a_guarantee_broke():
     rows = [{"seed": seed, **evidence_fields(one)} for seed, one in [(1, harmless), (2, harmful)]]
     (note,) = Tally(rows).to_json()["notes"]
     assert "of 2 runs" in note and "1 also violated a guarantee; in seed 2, leader comp" in note
-    (note,) = Tally(rows[:1]).to_json()["notes"]
-    assert note.endswith(f"{{except: [{COMMIT_MAJORITY}]}}")
+    _, offer = Tally(rows[:1]).to_json()["notes"]
+    assert f"checks.replicated-log.except=[{COMMIT_MAJORITY}]" in offer
 
 
 def test_a_campaign_offers_no_line_if_another_run_broke_a_guarantee_first():
@@ -129,7 +132,7 @@ def test_a_failure_under_hypothesis_has_the_note():
     def test(raw):
         check(raw)
 
-    with pytest.raises(AssertionError, match=r"replicated-log: \{except: \[committed entries"):
+    with pytest.raises(AssertionError, match=r"replicated-log.except=\[committed entries"):
         test()
 
 
@@ -221,7 +224,7 @@ def test_an_election_that_is_not_durable_does_not_bring_back_the_excepted_rule()
     )
     strict = run(ElectedByTwoWhileWriting, *faults)
     assert strict.verdict.rule == "followers follow the elected leader"
-    assert note_of(strict).endswith(f"{{except: [{ELECTION_MAJORITY}]}}")
+    assert offered_check(strict) == {"replicated-log": {"except": [ELECTION_MAJORITY]}}
     assert run(ElectedByTwoWhileWriting, *faults, excepted=[ELECTION_MAJORITY]).passed
 
 
@@ -326,7 +329,7 @@ def test_a_safe_variant_holds_with_its_line_and_needs_it(variant):
     assert run_scenario(variant.scenario(), 1, trace=False).passed
     if variant.excepted:
         strict = run_scenario(variant.scenario(strict=True), 1, trace=False)
-        assert yaml.safe_load(note_of(strict).splitlines()[-1]) == variant.check
+        assert offered_check(strict) == variant.check
 
 
 @pytest.mark.slow

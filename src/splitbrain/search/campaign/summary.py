@@ -21,8 +21,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime import shell
-from splitbrain.scenarios.runs.derived_bound_notes import derived_bound_notes
-from splitbrain.scenarios.runs.fitting_record import fitting_notes
+from splitbrain.scenarios.runs.derived_bound_notes import derived_bound_remarks
+from splitbrain.scenarios.runs.fitting_record import fitting_remarks
 from splitbrain.scenarios.runs.unchecked_logs import unchecked_log_notes
 from splitbrain.search.campaign.coverage import single_effects
 from splitbrain.search.campaign.drawn_operations import CONTROL_KEY, switch_off_notes
@@ -107,11 +107,11 @@ def summarise(
         for one in examples
         if "rule" in one and not one.get("is_discarded")
     )
-    notes += derived_bound_notes(campaign.scenario, violations)
+    notes += map(str, derived_bound_remarks(campaign.scenario, violations))
     if has_lasting_crash and summary["verdict"] == "ok":
         notes += undemanded_service_notes(campaign.scenario)
     failed_checks = (kind["first"].get("check", "") for kind in totals.failures.values())
-    notes += fitting_notes(campaign.scenario, failed_checks)
+    notes += map(str, fitting_remarks(campaign.scenario, failed_checks))
     notes += switch_off_notes(campaign.scenario, control)
     if unvaried := unvaried_settings(campaign.scenario, summary):
         summary["unvaried"] = unvaried

@@ -1,0 +1,93 @@
+"""Decides which remarks a report shows, and words them. See `splitbrain._runtime.remarks`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+
+from splitbrain._runtime.remarks import Kind, Remark
+from splitbrain.report.explanation.brief import wrapped
+from splitbrain.report.sanitize import one_line
+
+_ALWAYS = (Kind.WARNING, Kind.PREMISE)
+_SHOWN_KINDS = {
+    "ok": (Kind.OUTCOME, *_ALWAYS, Kind.LIMIT),
+    "unknown": (Kind.PROBLEM, *_ALWAYS, Kind.OUTCOME, Kind.LIMIT),
+    "violated": (Kind.HARM, *_ALWAYS),
+}
+"""By verdict, the kinds that the default report shows, in their order."""
+_REMEDIED_KINDS = {
+    "ok": (Kind.WARNING, Kind.LIMIT, Kind.PREMISE),
+    "unknown": (Kind.WARNING, Kind.PROBLEM, Kind.LIMIT, Kind.PREMISE),
+    "violated": (Kind.WARNING, Kind.RELAXATION, Kind.PREMISE),
+}
+"""By verdict, the kinds that may supply the one remedy. A warning outranks its consequences."""
+_CONSEQUENCES = {
+    Kind.WARNING: (Kind.PROBLEM, Kind.OUTCOME, Kind.LIMIT),
+    Kind.PROBLEM: (Kind.LIMIT,),
+}
+"""By the kind that has the remedy, what an inconclusive report omits after its first problem."""
+
+
+class Remarks:
+    """The remarks on a run or a campaign with this ``verdict``, divided among a report's slots."""
+
+    def __init__(self, verdict: str, remarks: Iterable[Remark]) -> None:
+        self._all = _merged(remarks)
+        with_remedy = (
+            remark
+            for kind in _REMEDIED_KINDS[verdict]
+            for remark in self._all
+            if remark.kind is kind and (remark.remedy or remark.advice)
+        )
+        self.remedied: Remark | None = next(with_remedy, None)
+        self.shown = [
+            remark for kind in _SHOWN_KINDS[verdict] for remark in self._all if remark.kind is kind
+        ]
+        if verdict == "unknown" and self.remedied is not None:
+            # The reason is known, and there is no pass to limit.
+            implied = _CONSEQUENCES.get(self.remedied.kind, ())
+            self.shown[1:] = [remark for remark in self.shown[1:] if remark.kind not in implied]
+
+    def text(self, remark: Remark) -> str:
+        """Word a remark. Only the one with the report's remedy keeps its advice."""
+        text = remark.reason
+        if remark.subject:
+            text = f"not checked: {remark.subject}, because {text}"
+        elif remark.kind is Kind.WARNING:
+            text = f"warning: {text}"
+        is_advised = remark is self.remedied and not remark.remedy
+        return f"{text}; {remark.advice}" if is_advised else text
+
+    def lines(self, *, skip: int = 0) -> Iterator[str]:
+        """Yield the lines under the verdict, whose own line may have given the first remarks."""
+        for remark in self.shown[skip:]:
+            yield from wrapped(self.text(remark), "  ")
+
+    def remedy_lines(self) -> Iterator[str]:
+        """Yield the remedy, if it is one of overrides. Wrapping would break them."""
+        remark = self.remedied
+        if remark is not None and remark.remedy:
+            label = f"if {remark.reason}" if remark.kind is Kind.RELAXATION else "try"
+            yield one_line(f"{label}: {remark.options}")
+
+    def detail_lines(self) -> Iterator[str]:
+        """Yield the whole sentence of each remark that the default report omits or shortens."""
+        for remark in self._all:
+            is_printed = remark in self.shown or remark is self.remedied
+            has_other_remedy = remark is not self.remedied and (remark.remedy or remark.advice)
+            if remark.sentence or has_other_remedy or not is_printed:
+                label = "not checked" if remark.subject and not remark.sentence else "note"
+                yield from wrapped(f"{label}: {remark}", "  ")
+
+
+def _merged(remarks: Iterable[Remark]) -> list[Remark]:
+    """Join the remarks of one kind that have the same reason. The first one's remedy is kept."""
+    groups: dict[tuple[Kind, str], list[Remark]] = {}
+    for remark in remarks:
+        groups.setdefault((remark.kind, remark.reason), []).append(remark)
+    merged = []
+    for group in groups.values():
+        subjects = dict.fromkeys(remark.subject for remark in group if remark.subject)
+        merged.append(replace(group[0], subject=", ".join(subjects)))
+    return merged

@@ -1,0 +1,175 @@
+"""Collects the remarks on a run, from its checks, its notes, its setup and its requests."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+from statistics import median_low
+from typing import TYPE_CHECKING
+
+from splitbrain._runtime.remarks import Kind, Remark, of_kind
+from splitbrain._runtime.text import is_repetition, join_first, pluralize
+from splitbrain.report.assumptions import assumption_remarks
+from splitbrain.report.client_links import client_link_remarks
+from splitbrain.report.maelstrom import missing_key_remarks
+from splitbrain.report.metrics_brief import describe_transactions
+from splitbrain.report.number_format import duration
+from splitbrain.scenarios.checks.check_names import CheckName
+from splitbrain.scenarios.checks.checker_inputs import is_bundled
+from splitbrain.scenarios.checks.commit import in_doubt
+from splitbrain.scenarios.checks.contracts import is_measurable
+from splitbrain.scenarios.checks.failed_operations import has_succeeded
+from splitbrain.scenarios.checks.failure_detectors import describe_unmonitored
+from splitbrain.scenarios.checks.histories import operations_of
+from splitbrain.scenarios.checks.violation_kinds import failures
+from splitbrain.sim.check import commit
+from splitbrain.sim.check.evidence import untested_required_rules
+from splitbrain.sim.check.result import Ok, Unknown
+from splitbrain.sim.faults.describe import describe
+
+if TYPE_CHECKING:
+    from splitbrain.scenarios.runs.fault_entries import FaultEntry
+    from splitbrain.scenarios.runs.result import RunResult
+
+_MAX_LISTED = 4
+_MAX_SKIPPED = 3
+_MAX_IDLE_FAULTS = 2
+_LONGER_SEARCH = (
+    "to search longer, raise the parameter `steps` of the check `linearizable`. Operations that "
+    "timed out make the search hard, because each may take effect at any later time. Fewer clients "
+    "or a shorter run help"
+)
+
+
+def remarks_on(run: RunResult) -> Iterator[Remark]:
+    """Yield every remark. Of those of one kind, the first that has a remedy is preferred."""
+    yield from _problems(run)
+    yield from _other_violations(run)
+    yield from _requests(run)
+    yield from of_kind(Kind.WARNING, run.override_guesses)
+    yield from run.setup_remarks or of_kind(Kind.WARNING, run.setup_warnings)
+    yield from _notes(run)
+    yield from (violation.relaxation for _, violation in failures(run)[:1] if violation.relaxation)
+    yield from _untested(run)
+    yield from _skipped(run)
+    yield from _idle_faults(run)
+    yield from assumption_remarks(run.scenario)
+    yield from _refusals(run)
+    yield from missing_key_remarks(run.scenario.raw)
+    if run.on == "simulator":
+        yield from client_link_remarks(run.scenario)
+    for difference in getattr(run, "remarks", ()):  # only a run of real processes has them
+        yield Remark(f"unlike in a simulated run, {difference}", Kind.PREMISE)
+    if run.replayable is False:
+        yield Remark("a second run was DIFFERENT, so the failure may not replay", Kind.PREMISE)
+
+
+def _problems(run: RunResult) -> Iterator[Remark]:
+    problems: list[Remark] = []
+    for problem in run.problems:
+        if not any(is_repetition(problem.reason, earlier.reason) for earlier in problems):
+            problems.append(problem)
+    analysis = run.attached.get("linearizable")
+    parts = analysis.parts if analysis is not None and isinstance(analysis.result, Unknown) else ()
+    if problems and any(part.verdict == "unknown" for part in parts):
+        problems[0] = replace(problems[0], advice=problems[0].advice or _LONGER_SEARCH)
+    yield from problems[:_MAX_LISTED]
+    if more := len(problems[_MAX_LISTED:]):
+        yield Remark(f"{pluralize(more, 'more check')} unknown (see --verbose)", Kind.PROBLEM)
+
+
+def _other_violations(run: RunResult) -> Iterator[Remark]:
+    names = []
+    for kind, violation in failures(run)[1:]:
+        check = next(name for name, result in run.checks if result is violation)
+        parsed = CheckName.parse(check)
+        # The check's name may say more than the kind, such as the detector.
+        names.append(parsed.without_module() if parsed.id == kind else kind)
+    if names:
+        yield Remark(f"also violated: {join_first(names, _MAX_LISTED)}", Kind.HARM)
+
+
+def _notes(run: RunResult) -> list[Remark]:
+    conclusion = run.conclusion
+    if run.verdict == "unknown" and conclusion is not None and conclusion.is_recovery_untested:
+        implied = conclusion.remarks  # the verdict says as much
+        return [replace(one, kind=Kind.DETAIL) if one in implied else one for one in run.noted]
+    return run.noted
+
+
+def _requests(run: RunResult) -> Iterator[Remark]:
+    """Say what became of the requests, unless a metric does. An abort is no failed request."""
+    if any(check.id == "atomic-commit" for check in run.scenario.checks):
+        if "in-doubt" in run.metrics:
+            return
+        if is_measurable(run, "in-doubt") and (transactions := in_doubt(run)):
+            yield Remark(describe_transactions(transactions), Kind.OUTCOME)
+            return
+    if (requests := operations_of(run)) and "operations" not in run.metrics:
+        served = [request for request in requests if has_succeeded(request)]
+        text = f"{len(served):,} of {pluralize(len(requests), 'request')} succeeded"
+        latencies_us = [(one.completed_us or 0) - one.invoked_us for one in served]
+        if median_us := median_low(latencies_us or [0]):  # local operations take no time
+            text += f" (median {duration(median_us)})"
+        is_routine = not median_us and len(served) == len(requests)
+        yield Remark(text, Kind.DETAIL if is_routine else Kind.OUTCOME)
+
+
+def _untested(run: RunResult) -> Iterator[Remark]:
+    """Say what the checks that held did not exercise: rules and nodes."""
+    for _, result in run.checks:
+        if not isinstance(result, Ok):
+            continue
+        facts = result.facts()
+        if caveat := facts.get("other_caveat", facts.get("caveat")):
+            yield Remark(str(caveat), Kind.OUTCOME if "blocked" in facts else Kind.LIMIT)
+        for rule in untested_required_rules(result):
+            text = f" (“{rule.text}”)" if rule.text else ""
+            yield Remark(f"not tested: {rule.title or rule.id}{text}", Kind.LIMIT)
+        if unmonitored := facts.get("unmonitored"):
+            assert isinstance(unmonitored, tuple)
+            yield Remark(f"not tested: {describe_unmonitored(unmonitored)}", Kind.LIMIT)
+
+
+def _skipped(run: RunResult) -> Iterator[Remark]:
+    """Name the invariants that checks could not evaluate, by what would enable them."""
+    # A bundled protocol leaves the reader nothing to change, and the JSON result still has these
+    # rules. But AC4 is skipped because of the scenario's faults, so that is a detail.
+    is_own = not is_bundled(run.scenario)
+    # The ids of atomic commit's rules, such as AC1, say nothing without their texts.
+    numbered = {rule.id: f"{rule.id} ({rule.text})" for rule in commit.OBLIGATIONS if rule.text}
+    for name, result in run.checks:
+        invariants_by_need: dict[str, list[str]] = {}
+        for invariant, needs in result.skipped:
+            if (is_own or invariant == commit.AC4.id) and not is_repetition(needs, result.why):
+                invariants_by_need.setdefault(needs, []).append(numbered.get(invariant, invariant))
+        for needs, invariants in invariants_by_need.items():
+            subject = join_first(invariants, _MAX_SKIPPED, "; ")
+            kind = Kind.LIMIT if is_own else Kind.DETAIL
+            yield Remark(f"{name} needs {needs}", kind, subject, advice="see docs/contracts.md")
+
+
+def _idle_faults(run: RunResult) -> Iterator[Remark]:
+    idle = [_describe_idle(entry) for entry in run.fault_entries if entry.idle]
+    if idle and run.verdict.rule != "faults-take-effect":
+        is_few = len(idle) <= _MAX_IDLE_FAULTS
+        listed = "; ".join(idle) if is_few else f"{len(idle)} faults (see --verbose)"
+        kind = Kind.DETAIL if run.verdict == "violated" else Kind.PREMISE
+        yield Remark(f"no effect: {listed}", kind)
+
+
+def _describe_idle(entry: FaultEntry) -> str:
+    first = entry.first
+    if not entry.acted:
+        return describe(first.fault, seconds=True) + first.trigger_status_suffix
+    what = describe(first.fault, times=False, seconds=True)
+    return f"{len(entry.idle):,} of {len(entry.repetitions):,} repetitions ({what})"
+
+
+def _refusals(run: RunResult) -> Iterator[Remark]:
+    """Name the administrative operations that did not always succeed. A table has the reasons."""
+    counts = [f"{one.refused} of {one.calls} {one.operation}" for one in run.refused]
+    if len(counts) == 1:
+        counts[0] += f": {run.refused[0].last}"
+    if counts:
+        yield Remark(f"did not succeed: {join_first(counts, _MAX_IDLE_FAULTS)}", Kind.LIMIT)
