@@ -29,18 +29,18 @@ _KEYS_OF_GENERATED_TRAFFIC = (
 
 def ignored_settings(run: RunResult) -> tuple[str, ...]:
     """Return one line for each setting that had no way to act in a finished run."""
-    scenario = run.scenario
-    lines = (
-        *_options_for_programs(scenario),
-        *_unread_damage(run),
-        *_link_settings(scenario),
-        *_topology_settings(scenario),
-        *_loss_until(scenario),
-        *_scripted_traffic(scenario),
-        *_inbox(run),
-        *_auto_settings(scenario),
-    )
+    lines = (*ignored_in_any_run(run.scenario), *_unread_damage(run), *_inbox(run))
     return tuple(dict.fromkeys(lines))
+
+
+def ignored_in_any_run(scenario: Scenario) -> Iterator[str]:
+    """Yield those of the lines that need no run. ``scenario`` is the result of ``for_seed``."""
+    yield from _options_for_programs(scenario)
+    yield from _link_settings(scenario)
+    yield from _topology_settings(scenario)
+    yield from _loss_until(scenario)
+    yield from _scripted_traffic(scenario)
+    yield from _auto_settings(scenario)
 
 
 def _options_for_programs(scenario: Scenario) -> Iterator[str]:

@@ -30,7 +30,7 @@ from splitbrain.scenarios.process.user_estimators import UserEstimator
 from splitbrain.scenarios.releases import CURRENT, as_stored_by, parse_release
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.units import parse_duration
-from splitbrain.sim.validation import FieldError, parse_each_value, unknown_name_error
+from splitbrain.sim.validation import FieldError, format_flow, parse_each_value, unknown_name_error
 
 _EXAMPLE = "a mapping such as {fixed: {timeout: 3s}, phi: {use: akka, threshold: 8}}"
 _OPTIONS = "a mapping such as {use: akka, threshold: 8}"
@@ -144,13 +144,29 @@ def _build_estimator(
         raise FieldError(wrong, f"valid parameters for {kind} ({why})", path=path) from None
 
 
-def misplaced_parameter_hint(key: str, value: object) -> str:
-    """Say where to write a detector's parameter that was given to the protocol, or return ""."""
-    for kind in ("fixed", "phi"):
-        _, defaults = KINDS[kind]
-        if key in map(written_name, defaults):
-            return f"it belongs to a detector: write detectors: {{{kind}: {{{key}: {value}}}}}"
-    return ""
+def misplaced_parameter_hint(key: str, value: object, detectors: object = None) -> str:
+    """Say where to write a detector's parameter that was given to the protocol, or return "".
+
+    The hint keeps the ``detectors`` that the scenario has, because writing others replaces them.
+    """
+    owner = next((kind for kind in ("fixed", "phi") if _has_parameter(kind, key)), None)
+    entries = detectors.items() if isinstance(detectors, Mapping) else ()
+    present = {name: options for name, options in entries if isinstance(options, Mapping)}
+    fitting = [name for name in present if _has_parameter(present[name].get("use", name), key)]
+    if fitting:
+        moved = present | {name: {**present[name], key: value} for name in fitting}
+        return f"it belongs to a detector: write detectors: {format_flow(moved)}"
+    if owner is None:
+        return ""
+    other = f"detectors: {format_flow({owner: {key: value}})}"
+    if present:
+        names = ", ".join(map(str, present))
+        return f"it belongs to the detector {owner}; to use that in place of {names}, write {other}"
+    return f"it belongs to a detector: write {other}"
+
+
+def _has_parameter(kind: object, key: str) -> bool:
+    return isinstance(kind, str) and kind in KINDS and key in map(written_name, KINDS[kind][1])
 
 
 def detectors_schema() -> dict[str, Any]:

@@ -258,7 +258,7 @@ def _by_annotation(
         if "detectors" in known and _custom_parser(cls, "detectors") is not None:
             from splitbrain.scenarios.process.detectors import misplaced_parameter_hint
 
-            if misplaced := misplaced_parameter_hint(key, raw.get(key)):
+            if misplaced := misplaced_parameter_hint(key, raw.get(key), raw.get("detectors")):
                 return misplaced
         return f"{key} is state, not a parameter" if key in spec.defaults else ""
 

@@ -179,6 +179,7 @@ _PARSERS: Mapping[str, tuple[str, Callable[[object], object]]] = {
 }
 LINK_KEYS = tuple(_PARSERS)
 """The keys of a link in a scenario file."""
+_ROUND_TRIP_KEYS = ("rtt", "ping", "round_trip", "roundtrip", "round-trip")
 
 
 def link_mapping(value: object) -> dict[str, Any]:
@@ -204,7 +205,10 @@ def parse_link(value: object, base: LinkSpec | None = None) -> LinkSpec:
     fields = Fields(
         {"latency": value} if _is_bare_latency_value(value) else value, LINK_KEYS, "a link"
     )
-    fields.errors = [_with_jitter_hint(error, fields.value, base) for error in fields.errors]
+    fields.errors = [
+        _with_round_trip_hint(_with_jitter_hint(error, fields.value, base), fields.value)
+        for error in fields.errors
+    ]
     if base is None and "latency" not in fields.value and not fields.value.get("recording"):
         fields.read_required("latency", parse_latency, 'a latency such as "10ms"')
     given: dict[str, Any] = {
@@ -213,6 +217,18 @@ def parse_link(value: object, base: LinkSpec | None = None) -> LinkSpec:
         if key in fields.value
     }
     return fields.build_or_raise_errors(lambda: _build_link(given, base))
+
+
+def _with_round_trip_hint(error: FieldError, link: Mapping[object, object]) -> FieldError:
+    if str(error.given).lower() not in _ROUND_TRIP_KEYS:
+        return error
+    try:
+        ends_us = [parse_duration(end) for end in str(link[error.given]).split("..")]
+        fix = f"`latency: {'..'.join(format_duration((us + 1) // 2) for us in ends_us)}`"
+    except FieldError:
+        fix = "half of it as `latency`"
+    hint = f"the latency is one way: for this round trip, write {fix}"
+    return FieldError(error.given, error.allowed, path=error.path, hint=hint)
 
 
 def _with_jitter_hint(

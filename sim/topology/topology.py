@@ -263,7 +263,7 @@ class RegionTopology(Topology):
         }
         places = {node: _parse_placement(node, place, matrix) for node, place in placement.items()}
         super().__init__(placement, _merge_node_attributes(places, attributes))
-        self._matrix, self._jitter, self._base = matrix, jitter, link
+        self.matrix, self._jitter, self._base = matrix, jitter, link
         self._links: dict[tuple[str, str, bool], LinkSpec] = {}
         if matrix.has_gaps:
             self._require_used_cells()
@@ -293,7 +293,7 @@ class RegionTopology(Topology):
         same_zone = a["region"] == b["region"] and "zone" in a and a["zone"] == b.get("zone")
         key = (a["region"], b["region"], same_zone)
         if key not in self._links:
-            one_way_us = self._matrix.one_way_us(a["region"], b["region"], same_zone=same_zone)
+            one_way_us = self.matrix.one_way_us(a["region"], b["region"], same_zone=same_zone)
             self._links[key] = replace(
                 self._base, latency=self._jitter.latency_distribution(one_way_us)
             )

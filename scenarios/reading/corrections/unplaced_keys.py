@@ -8,6 +8,7 @@ from typing import Any
 
 from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.checks.activity_hints import activity_hint
+from splitbrain.scenarios.process.detectors import misplaced_parameter_hint
 from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.process.parameters import has_custom_parser, parameter_names
 from splitbrain.scenarios.reading.corrections.draft import Draft, Item
@@ -59,7 +60,10 @@ def no_place_hint(draft: Draft, item: Item, *, lists_settings: bool) -> str:
         hints.append("properties to verify go under `checks`")
     if not lists_settings:
         return "; ".join(hints)
-    if detector := default_detector(protocol):
+    parameters = draft.data.get("parameters")
+    if isinstance(parameters, Mapping) and "detectors" in parameters:
+        hints.append(misplaced_parameter_hint(item.key, item.value, parameters["detectors"]))
+    elif detector := default_detector(protocol):
         hints.append(f"its detector, {detector}, takes {', '.join(detector_keys(detector))}")
     if draft.data.keys().isdisjoint(("traffic", "workload")):
         hints.append(_activity_hint(kinds))

@@ -67,11 +67,15 @@ def _examine(file: str, changes: tuple[str, ...]) -> tuple[Scenario | None, list
 
 def _report(file: str, scenario: Scenario | None, problems: list[Problem]) -> None:
     from splitbrain.report.assumptions import assumption_lines
+    from splitbrain.report.explanation.brief import wrapped
     from splitbrain.sim.units import format_duration
 
     if scenario is not None:
         about = f"{len(scenario.nodes)} nodes, {format_duration(scenario.duration_us)}"
         print_text(f"{file}: {coloured('ok', 'valid')} ({scenario.name}, {about})")
+        for text in _warnings(scenario):
+            for line in wrapped(f"warning: {text}", ""):
+                print_text(line)
         for line in assumption_lines(scenario):
             print_text(line)
         return
@@ -81,12 +85,20 @@ def _report(file: str, scenario: Scenario | None, problems: list[Problem]) -> No
     print_text(f"{file}: {coloured('violated', 'invalid')} ({many})")
 
 
+def _warnings(scenario: Scenario | None) -> tuple[str, ...]:
+    from splitbrain.scenarios.setup_warnings import warnings_without_run
+
+    return () if scenario is None else warnings_without_run(scenario)
+
+
 def _entry(file: str, scenario: Scenario | None, problems: list[Problem]) -> dict[str, Any]:
+    warnings = [{"message": text} for text in _warnings(scenario)]
     return {
         "file": file,
         "valid": scenario is not None,
         "name": None if scenario is None else scenario.name,
         "problems": [{**asdict(p), "given": _plain(p.given)} for p in problems],
+        **({"warnings": warnings} if warnings else {}),
         **(scenario.completion.to_json() if scenario and scenario.completion else {}),
     }
 

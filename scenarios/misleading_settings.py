@@ -1,0 +1,151 @@
+"""Names the written settings that are valid, but do less or more than they seem to.
+
+Suppose that a file cuts off ``{region: London}``, where it has also placed its only client. A
+region means its servers, so the client is served from elsewhere, and the run shows no outage.
+The fault keeps that meaning, and a warning shows the line that includes the client.
+
+These warnings need no run, so ``validate`` prints them too.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from itertools import chain
+from typing import Any
+
+from splitbrain._runtime.remarks import Kind, Remark
+from splitbrain._runtime.text import join_first
+from splitbrain.scenarios.model import LOSS_UNTIL, Scenario
+from splitbrain.sim.faults import faults as f
+from splitbrain.sim.faults.plan import Plan, serialize_plan
+from splitbrain.sim.links.links import link_mapping
+from splitbrain.sim.node_lists import format_nodes
+from splitbrain.sim.topology.topology import RegionTopology
+from splitbrain.sim.validation import format_flow
+
+_RAFT = "splitbrain.protocols.consensus.raft."
+_SHAPES_WITH_SIDES = ("groups", "isolate", "one_way")
+_MAX_NAMES = 3
+_FaultOnLinks = f.Link | f.Hold | f.OneMessage | f.Reset
+
+
+def misleading_settings(scenario: Scenario) -> Iterator[Remark]:
+    """Yield the warnings. A search gets none, because its seeds draw such settings on purpose."""
+    if scenario.drawn or scenario.raw.get("draw"):
+        return
+    yield from _links(scenario)
+    yield from _priorities(scenario)
+    if isinstance(scenario.topology, RegionTopology):
+        yield from _unmatched_regions(scenario.topology)
+        yield from _clients_left_out(scenario, scenario.topology)
+
+
+def _links(scenario: Scenario) -> Iterator[Remark]:
+    written = scenario.written
+    topology = written.get("topology")
+    links = {"link": link_mapping(written.get("link"))}
+    if isinstance(topology, Mapping):
+        links["topology.link"] = link_mapping(topology.get("link"))
+    for path, link in links.items():
+        if "latency" in link and isinstance(scenario.topology, RegionTopology):
+            reason = f"`{path}.latency` has no effect, because the matrix of `regions` replaces it"
+            yield Remark(reason, Kind.WARNING)
+        # Whoever writes `100%` means it, and a loss that ends is in the timeline as a fault.
+        if link.get("loss") in (1, "1") and LOSS_UNTIL not in written:
+            yield Remark(
+                f"`{path}.loss: 1` means 100%, so every message is lost",
+                Kind.WARNING,
+                remedy={f"{path}.loss": "1%"},
+                advice="for one percent, write `1%`",
+            )
+
+
+def _priorities(scenario: Scenario) -> Iterator[Remark]:
+    # A subclass may read `priority` itself, and a restart may switch the option on.
+    if not all(cls.__module__.startswith(_RAFT) for cls in scenario.kinds.classes):
+        return
+    if scenario.kinds.named:  # each kind has parameters of its own
+        return
+    if any(isinstance(fault, f.Restart) and fault.parameters for fault in scenario.faults):
+        return
+    sections = [scenario.parameters, *scenario.node_parameters.values()]
+    has_priority = any(section.get("priority") for section in sections)
+    if has_priority and not any(section.get("priorities") for section in sections):
+        reason = "`priority` has no effect, because the option `priorities` is off"
+        yield Remark(reason, Kind.WARNING, remedy={"parameters.priorities": "true"})
+
+
+def _unmatched_regions(topology: RegionTopology) -> Iterator[Remark]:
+    """Name a matrix's rows without a column, if a placed region lacks its row, and vice versa.
+
+    A misspelt row becomes a region of its own, and the opposite direction stands in for the row.
+    """
+    matrix = topology.matrix
+    placed = {*topology.domain_names("region"), *(at["region"] for at in topology.clients.values())}
+
+    def measured(lines: Any) -> list[str]:
+        named = zip(matrix.names, lines, strict=True)
+        return [name for name, line in named if any(us is not None for us in line)]
+
+    found = {"row": measured(matrix.rtt_us), "column": measured(zip(*matrix.rtt_us, strict=True))}
+    for kind, other in (("row", "column"), ("column", "row")):
+        unused = [name for name in found[kind] if name not in found[other] and name not in placed]
+        lacking = [name for name in found[other] if name in placed and name not in found[kind]]
+        if unused and lacking:
+            yield Remark(
+                f"the matrix has no {kind} for {join_first(lacking, _MAX_NAMES, ', ')}; "
+                f"its {kind} for {join_first(unused, _MAX_NAMES, ', ')} matches no {other} "
+                "and no placed region",
+                Kind.WARNING,
+            )
+
+
+def _clients_left_out(scenario: Scenario, topology: RegionTopology) -> Iterator[Remark]:
+    # A plan begins with the first fault of each entry, in the order of the file.
+    listed = scenario.faults.faults[: len(scenario.written.get("faults") or ())]
+    for index, fault in enumerate(listed):
+        if fault.optional and scenario.from_auto_nemesis:
+            continue
+        sides = _sides(fault)
+        named = {target.name for side in sides for target in side if target.kind == "node"}
+        unnamed = {client: at for client, at in topology.clients.items() if client not in named}
+        left_out = [[one for one, at in unnamed.items() if _is_within(at, side)] for side in sides]
+        if not any(left_out):
+            continue
+        pairs = zip(sides, left_out, strict=True)
+        whole = _with_sides(fault, [(*side, *f.node_targets(clients)) for side, clients in pairs])
+        (entry,) = serialize_plan(Plan((whole,)))
+        keyword = f.NAMES[type(fault)]
+        value = format_flow(entry[keyword])
+        clients = format_nodes(dict.fromkeys(chain(*left_out)))
+        yield Remark(
+            f"faults.{index} leaves out {clients}, because a region or zone means only its servers",
+            Kind.WARNING,
+            remedy={f"faults.{index}.{keyword}": value},
+            advice=f"to include its clients, write `{keyword}: {value}`",
+        )
+
+
+def _sides(fault: f.Fault) -> tuple[f.Targets, ...]:
+    """Return the groups of a partition or the ends of some links, to which clients can be added."""
+    if isinstance(fault, f.Partition) and fault.shape in _SHAPES_WITH_SIDES:
+        return fault.groups
+    return (fault.src, fault.dst) if isinstance(fault, _FaultOnLinks) else ()
+
+
+def _with_sides(fault: f.Fault, sides: Sequence[f.Targets]) -> f.Fault:
+    if isinstance(fault, _FaultOnLinks):
+        src, dst = sides
+        return replace(fault, src=src, dst=dst)
+    assert isinstance(fault, f.Partition)
+    return replace(fault, groups=tuple(sides))
+
+
+def _is_within(place: Mapping[str, str], targets: f.Targets) -> bool:
+    """Return whether a client's place is in one of the regions, zones or racks among targets."""
+    for target in targets:
+        *outer, inner = target.name.split("/")
+        if place.get(target.kind) == inner and all(name in place.values() for name in outer):
+            return True
+    return False
