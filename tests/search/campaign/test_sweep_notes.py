@@ -61,3 +61,11 @@ def test_crash_that_ends_before_the_timeout_is_not_blamed_on_the_run():
     result = sb.sweep(DETECTOR, {}, seeds=1, faults=faults)
     assert result.rows[0]["measures"]["missed_crashes"] == 1
     assert "notes" not in result.summary
+
+
+def test_push_against_pull_names_the_phase_only_if_it_is_random():
+    modes = {"mode": ["push", "pull"]}
+    (note,) = notes("gossip", modes, nodes=6, faults=[])
+    assert note.endswith("add `--set phase=aligned`")
+    assert notes("gossip", modes, nodes=6, faults=[], phase="aligned") == []
+    assert notes("gossip", {"mode": ["push", "push-pull"]}, nodes=6, faults=[]) == []

@@ -21,8 +21,23 @@ _MAX_LISTED = 5
 
 
 def sweep_notes(sweep: Sweep, rows: Sequence[Row]) -> list[str]:
-    """Return a sentence for each setting without an effect, and for runs that were too short."""
-    return [*_ineffective_settings(sweep, rows), *_short_runs(rows)]
+    """Return a sentence for each setting that has no effect or distorts, and for short runs."""
+    return [*_ineffective_settings(sweep, rows), *_short_runs(rows), *_unaligned_cycles(sweep)]
+
+
+def _unaligned_cycles(sweep: Sweep) -> Iterator[str]:
+    """Explain why pull may lose to push, although the textbooks say that it finishes sooner."""
+    varied = {path.removeprefix("parameters."): values for path, values in sweep.vary}
+    modes = varied.get("mode", ())
+    compares = "push" in modes and "pull" in modes and "phase" not in varied
+    parameters = sweep.raw.get("parameters")
+    is_unaligned = isinstance(parameters, Mapping) and parameters.get("phase") == "random"
+    if compares and is_unaligned and sweep.raw.get("protocol") in ("gossip", "rumor"):
+        yield (
+            "`phase: random` favours push: a node pushes a new rumor after half a period on "
+            "average, and only then begins to answer pulls with it; for the synchronous cycles of "
+            "Demers et al., add `--set phase=aligned`"
+        )
 
 
 def _short_runs(rows: Sequence[Row]) -> Iterator[str]:
