@@ -106,5 +106,7 @@ def test_ask_returns_the_same_rows(splitbrain: Splitbrain, lock: Any) -> None:
 def test_plot_writes_the_same_file(cli: Command) -> None:
     pytest.importorskip("matplotlib")
     cli("plot lock.yaml --kind spacetime --out cli.svg")
-    assert sb.plot("lock.yaml", "spacetime", out="api.svg").png.startswith(b"\x89PNG")
+    assert sb.plot("lock.yaml", "spacetime", out="api.svg", compress=True).png.startswith(
+        b"\x89PNG"
+    )
     assert Path("api.svg").read_bytes() == Path("cli.svg").read_bytes()

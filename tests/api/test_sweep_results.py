@@ -170,3 +170,11 @@ def test_long_values_do_not_overlap_on_the_x_axis():
     boxes = [label.get_window_extent() for label in labels]
     assert [label.get_text().replace("\n", "") for label in labels] == latencies
     assert all(left.x1 <= right.x0 for left, right in pairwise(boxes))
+
+
+@pytest.mark.slow
+def test_a_run_plots_itself_like_a_sweep(tmp_path):
+    pytest.importorskip("matplotlib")
+    run = sb.run(HEARTBEAT)
+    assert run.plot() == sb.plot(run)
+    assert run.plot(str(tmp_path / "run.svg")).path.read_text().startswith("<?xml")

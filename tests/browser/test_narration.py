@@ -44,3 +44,12 @@ def test_run_panel_does_not_repeat_the_name_of_a_check(open_page):
     (row,) = page.locator(".about li.check").all_inner_texts()
     assert "strong accuracy: " in run.checks[0][1].why
     assert "strong-accuracy" in row and "strong accuracy" not in row
+
+
+def test_click_on_a_line_shows_the_messages_of_its_moment(open_page):
+    page = open_page(sb.run("demo-raft"), data={"picture": False})
+    page.evaluate("splitbrain.openPanels(['diagram', 'about'])")
+    page.locator(".about li", has_text="leads term 2").get_by_role("button").click()
+    page.evaluate("splitbrain.drawNow()")
+    labels = page.evaluate("splitbrain.diagram.texts.map(({ text }) => text)")
+    assert {"RequestVote(term 2)", "VoteReply(yes)"} <= set(labels)

@@ -67,7 +67,8 @@ class TestWithMatplotlib:
     @pytest.mark.slow
     def test_run_and_plot_choose_the_same_kind(self, splitbrain: Splitbrain) -> None:
         splitbrain("run", "two-phase-coordinator-crash")
-        (drawn,) = Path("runs").glob("*/*.svg")
+        (result,) = Path("runs").glob("*/result.json")
+        drawn = Path(json.loads(result.read_text())["artifacts"]["figures"][1])
         planned = json.loads(splitbrain("plot", drawn.parent, "--json").stdout)["figure"]
         assert drawn.name == Path(planned).name == "in-doubt.svg"
 

@@ -102,6 +102,7 @@ def plot(
     window: str | None = None,
     pairs: Sequence[str] = (),
     only: str | None = None,
+    compress: bool = False,
     metrics: Sequence[str] = (),
     seed: int | None = None,
     out: str | Path | None = None,
@@ -124,6 +125,8 @@ def plot(
         pairs: For a plot of a failure detector's suspicions, the node pairs to show, each as
             ``"MONITOR:TARGET"``.
         only: A filter for the messages to show, such as ``"type=RequestVote"``.
+        compress: Draw a space-time diagram as ``splitbrain plot`` does: with idle time compressed,
+            and without routine messages if there are too many. Otherwise, time is linear.
         metrics: The metrics to show for a campaign or a sweep, or the measures of a sweep.
         seed: The seed to use with a scenario. Defaults to its first.
         out: A file to write: ``.svg``, ``.png`` or ``.pdf``.
@@ -150,10 +153,19 @@ def plot(
     if out is not None:
         check_file(Path(out))
     with Canvas(size, dpi, title, footer).applied(), output_folder(None) as folder:
-        choice = Choice.parse(window, pairs, only)
+        choice = Choice.parse(window, pairs, only, compress=compress)
         job = plan_plot(what, kind, choice, metrics, seed, dotted(changes))
         path = None if out is None else job.draw(Path(out))
         return PlotResult(quantize_png(job.draw(folder / "plot.png")), job.kind, path)
+
+
+def plot_result(
+    result: RunResult | BatchResult, kind: str | None, options: Mapping[str, Any]
+) -> PlotResult:
+    """Call `plot` for a result's method ``plot``, whose first argument may also be a file."""
+    if kind is not None and Path(kind).suffix and "out" not in options:
+        return plot(result, out=kind, **options)
+    return plot(result, kind, **options)
 
 
 def figure(
@@ -165,6 +177,7 @@ def figure(
     window: str | None = None,
     pairs: Sequence[str] = (),
     only: str | None = None,
+    compress: bool = False,
     metrics: Sequence[str] = (),
     seed: int | None = None,
     size: tuple[float, float] | None = None,
@@ -194,6 +207,8 @@ def figure(
         pairs: For a plot of a failure detector's suspicions, the node pairs to show, each as
             ``"MONITOR:TARGET"``.
         only: A filter for the messages to show, such as ``"type=RequestVote"``.
+        compress: Draw a space-time diagram as ``splitbrain plot`` does: with idle time compressed,
+            and without routine messages if there are too many. Otherwise, time is linear.
         metrics: The metrics to show for a campaign or a sweep, or the measures of a sweep.
         seed: The seed to use with a scenario. Defaults to its first.
         size: The width and height of a new figure in inches.
@@ -218,7 +233,7 @@ def figure(
     """
     _reject_unknown_keywords(figure, what, changes)
     with Canvas(size, dpi, title, footer, ax, fig, is_returned=True).applied():
-        choice = Choice.parse(window, pairs, only)
+        choice = Choice.parse(window, pairs, only, compress=compress)
         job = plan_plot(what, kind, choice, metrics, seed, dotted(changes))
         return draw_in_user_style(job.figure)
 
@@ -263,7 +278,13 @@ def plan_plot(
 ) -> PlotJob:
     """Read the data to plot, or run the scenario to get it, and choose the kind of plot."""
     if isinstance(source, Tuning | CrashMap):
-        if kind or choice != Choice() or metrics or seed is not None or overrides:
+        if (
+            kind
+            or choice != Choice(compress=choice.compress)
+            or metrics
+            or seed is not None
+            or overrides
+        ):
             raise ArgumentError(
                 f"a {type(source).__name__} has only one plot; omit the kind, filters and overrides"
             )
@@ -286,7 +307,9 @@ def plan_plot(
             f"{describe_source(source)} is one run; a {kind} plot needs a campaign or a sweep"
         )
     else:
-        data, prefix = _run_data(source, seed, overrides)
+        # A compressed diagram leads up to the violation, which only the checks find.
+        with_checks = choice.compress and kind == "spacetime"
+        data, prefix = _run_data(source, seed, overrides, with_checks=with_checks)
         draw = run_figure if kind or is_returned else fitted_figure
         kind = kind or default_plot_kind(data, choice)
         return PlotJob(kind, partial(draw, data, kind, choice), Path(f"{prefix}{kind}.svg"))
@@ -297,7 +320,11 @@ def plan_plot(
 
 
 def _run_data(
-    source: RunResult | RunView | ScenarioLike, seed: int | None, overrides: Mapping[str, Any]
+    source: RunResult | RunView | ScenarioLike,
+    seed: int | None,
+    overrides: Mapping[str, Any],
+    *,
+    with_checks: bool,
 ) -> tuple[RunView, str]:
     """Return the data needed to plot a run, and the start of the default output file's path."""
     if isinstance(source, RunResult | RunView):
@@ -305,5 +332,6 @@ def _run_data(
         return view(source), ""
     if (path := stored_run(source, seed, overrides)) is not None:
         return view(path), f"{path if path.is_dir() else path.parent}/"
-    scenario = replace(load_with(source, overrides), checks=(), metrics=())
+    scenario = load_with(source, overrides)
+    scenario = replace(scenario, checks=scenario.checks if with_checks else (), metrics=())
     return view(execute(scenario, seed)), f"{scenario.name}-"

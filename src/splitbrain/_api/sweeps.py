@@ -27,7 +27,7 @@ from splitbrain._api.importable_names import (
 )
 from splitbrain._api.loading import load
 from splitbrain._api.multi_run_results import BatchResult
-from splitbrain._api.plots import PlotResult, plot
+from splitbrain._api.plots import PlotResult, plot_result
 from splitbrain._runtime.text import pluralize
 from splitbrain.report.assumptions import completion_lines
 from splitbrain.scenarios.model import Completion, Scenario
@@ -84,9 +84,7 @@ class SweepResult(BatchResult):
 
         ``result.plot("sweep.png")`` is short for ``result.plot(out="sweep.png")``.
         """
-        if kind is not None and Path(kind).suffix and "out" not in options:
-            return plot(self, out=kind, **options)
-        return plot(self, kind, **options)
+        return plot_result(self, kind, options)
 
     def __iter__(self) -> Iterator[dict[str, Any]]:
         return records(

@@ -102,7 +102,7 @@ def command(
         check_file(out)
     if metrics and not is_multi_run_folder(Path(run)):
         raise CommandError(f"{run} is one run; --metric needs the folder of a campaign or a sweep")
-    choice = Choice.parse(window, pairs, only)
+    choice = Choice.parse(window, pairs, only, compress=True)
     job = plan_plot(run, kind, choice, metrics, seed, parse_overrides(changes))
     if stored := recorded_run(run):
         warn_if_truncated(stored)

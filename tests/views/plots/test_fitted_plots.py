@@ -204,10 +204,10 @@ def test_a_spacetime_diagram_has_all_of_a_short_exchange():
 
 
 @pytest.mark.slow
-def test_the_values_of_an_observation_displace_no_other_label():
+def test_a_diagram_of_a_commit_names_decisions_and_not_their_observations():
     shown = labels(bundled("two-phase-participant-crash"), "spacetime")
-    assert "Counted, Forced, Decided" in shown
-    assert any(text.startswith("Began") for text in shown)
+    assert "commits T2" in shown and "Decide(commit, T2)" in shown
+    assert not any("Counted" in text for text in shown)
 
 
 def test_an_observation_has_labels_of_decreasing_length():
@@ -278,7 +278,7 @@ def test_many_commits_and_aborts_do_not_hide_each_other():
 
 def test_message_that_a_fault_is_aimed_at_is_labelled_as_lost():
     shown = labels(bundled("two-generals"), "spacetime")
-    assert "lost" in shown and "message" not in shown
+    assert "to n2: lost" in shown and "to n2: message" not in shown
 
 
 def test_message_to_a_crashed_node_is_not_drawn_as_dropped_before_the_crash():

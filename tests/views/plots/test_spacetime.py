@@ -46,7 +46,7 @@ def test_the_diagram_names_nodes_types_losses_and_faults(
         "n3",
         "c1",
         "AppendEntries",
-        "destination down",
+        ": down",
         "dropped",
         "fault A",
         "from 990ms to",
@@ -58,7 +58,7 @@ def test_the_diagram_names_nodes_types_losses_and_faults(
 def test_only_the_chosen_messages_are_drawn(raft_run: RunResult, plot_text: PlotText) -> None:
     choice = Choice((0, SECOND), only=Filter.parse("type=RequestVote,Vote"))
     shown = plot_text(raft_run, "spacetime", choice)
-    assert "RequestVote" in shown and "BecameLeader" in shown
+    assert "RequestVote" in shown and "leader, term 1" in shown
     assert "AppendEntries" not in shown
 
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 import splitbrain as sb
+from splitbrain.views.lane_states import lane_states
 from splitbrain.views.shown_facts import facts_from_observations
 from splitbrain.views.trace_observations import TraceObservation
-from splitbrain.views.viewer.lane_states import lane_states
 from splitbrain.views.viewer.page_data import page_data
 
 pytestmark = pytest.mark.moderate

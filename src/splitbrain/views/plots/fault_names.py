@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from splitbrain.sim.units import format_duration
 from splitbrain.views.plots.canvas import font_scale, ink
 from splitbrain.views.plots.single_run_results import FaultSpan, RunView
-from splitbrain.views.plots.style import Panel, annotate, seconds, text_magnification
+from splitbrain.views.plots.style import Panel, annotate, axis_fraction, seconds, text_magnification
 from splitbrain.views.plots.swimlanes import fault_panel, names_faults_in_place, visible_faults
 
 if TYPE_CHECKING:
@@ -42,20 +42,20 @@ def with_faults(run: RunView, panels: Sequence[Panel], rows_at: int = 1) -> list
 
     def draw_with_names(axes: Axes) -> None:
         draw(axes)
-        _write_names(axes, _place_names(run, text_magnification(axes)))
+        _write_names(axes, _place_names(run, text_magnification(axes), axes))
 
     room = _height_of(_place_names(run, 1.0)) / 72
     return [(height + room, draw_with_names), *stacked[1:]]
 
 
-def _place_names(run: RunView, magnification: float) -> list[_Name]:
+def _place_names(run: RunView, magnification: float, axes: Axes | None = None) -> list[_Name]:
     names: list[_Name] = []
     # From right to left, so that a label rises above the later ones, and no pointer crosses them.
     faults = [fault for _, fault, _ in visible_faults(run)]
     for fault in reversed(faults):
         text = _label_of(fault, faults)
         at_us = max(fault.start_us, run.begin_us)
-        at = (at_us - run.begin_us) / (run.end_us - run.begin_us)
+        at = axis_fraction(axes, at_us, run.span)
         width = (len(text) + 2) * _CHAR_WIDTH * magnification
         ends_at_fault = at + width > 1 and at > 0.5
         left, right = (at - width, at) if ends_at_fault else (at, at + width)

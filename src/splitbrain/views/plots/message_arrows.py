@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from statistics import median
 from typing import TYPE_CHECKING, NamedTuple
 
 from splitbrain.report.run_timeline.operations import format_call
@@ -10,13 +11,13 @@ from splitbrain.report.run_timeline.values import revive
 from splitbrain.sim.cluster.twins import SUFFIX
 from splitbrain.sim.reasons import decode_drop_reason
 from splitbrain.sim.trace.query import value_type_name
+from splitbrain.views.diagram_labels import LOSS_WORDS, message_detail
 from splitbrain.views.plots.observation_labels import observation_labels
 from splitbrain.views.plots.single_run_results import Span
 from splitbrain.views.trace_observations import event_observations
 
 if TYPE_CHECKING:
-    from splitbrain.sim.reasons import decode_drop_reason
-from splitbrain.sim.trace.validate import Event
+    from splitbrain.sim.trace.validate import Event
 
 
 class MessageArrow(NamedTuple):
@@ -28,6 +29,12 @@ class MessageArrow(NamedTuple):
     dst: str
     end_us: int
     lost: str = ""
+    detail: str = ""
+
+    @property
+    def label(self) -> str:
+        """The type and what the message says, such as ``Vote(yes)``."""
+        return f"{self.kind}({self.detail})" if self.detail else self.kind
 
 
 class StepMarker(NamedTuple):
@@ -35,7 +42,8 @@ class StepMarker(NamedTuple):
 
     ``step`` is the event kind, and ``text`` names the observations that the step emitted.
     ``labels`` are longer forms of that, such as ``Decided(attack)``, of which the longest is first.
-    An invocation that emitted nothing has its request as a label.
+    An invocation that emitted nothing has its request as a label. ``trigger`` is the request of
+    an invocation, or the type of a timer.
     """
 
     t: int
@@ -43,6 +51,8 @@ class StepMarker(NamedTuple):
     step: str
     text: str
     labels: tuple[str, ...] = ()
+    trigger: str = ""
+    sends: bool = False
 
 
 def message_arrows(
@@ -55,12 +65,25 @@ def message_arrows(
     The send time is the time of the sending step. Messages still in flight at the end of the run
     have no delivery or drop event and are omitted.
     """
-    return [
-        one
-        for event in events
+    return [*arrows_by_event(events, span, shown).values()]
+
+
+def arrows_by_event(
+    events: Sequence[Event], span: Span, shown: Callable[[Event], bool] = lambda event: True
+) -> dict[int, MessageArrow]:
+    """Return the `message_arrows` by the ids of their deliveries and drops."""
+    return {
+        number: one
+        for number, event in enumerate(events)
         if event["kind"] in ("message", "drop") and event["t"] >= span[0] and shown(event)
         if (one := _message_arrow(event, events)).sent_us <= span[1]
-    ]
+    }
+
+
+def median_latency_us(arrows: Iterable[MessageArrow]) -> int:
+    """Return the median latency of the delivered messages."""
+    taken = [one.end_us - one.sent_us for one in arrows if not one.lost]
+    return max(1, round(median(taken))) if taken else 1000
 
 
 def _message_arrow(event: Event, events: Sequence[Event]) -> MessageArrow:
@@ -70,10 +93,10 @@ def _message_arrow(event: Event, events: Sequence[Event]) -> MessageArrow:
         sent, by = events[cause]["t"], events[cause]["node"]
         src = by if by == src + SUFFIX else src  # a twin sends under the name of its node
     lost = decode_drop_reason(event.get("reason", "lost")).kind if event["kind"] == "drop" else ""
-    if lost == "message":  # the fault of that name, which says nothing beside a message
-        lost = "lost"
-    kind = value_type_name(event["value"]) or ""
-    return MessageArrow(kind, src, sent, event["node"], event["t"], lost)
+    if lost == "message":  # the fault of that name
+        lost = LOSS_WORDS[lost]
+    kind, detail = value_type_name(event["value"]) or "", message_detail(event["value"])
+    return MessageArrow(kind, src, sent, event["node"], event["t"], lost, detail)
 
 
 def step_markers(events: Iterable[Event], span: Span) -> Iterator[StepMarker]:
@@ -90,9 +113,14 @@ def step_markers(events: Iterable[Event], span: Span) -> Iterator[StepMarker]:
             continue
         text = ", ".join(seen.kind for seen in observed)
         labels: tuple[str, ...] = ()
+        trigger = ""
+        if event["kind"] == "operation":
+            _, trigger = format_call(revive(event.get("value")))
+        elif event["kind"] == "timer":
+            trigger = value_type_name(event.get("value")) or ""
         if len(observed) == 1:
             labels = observation_labels(text, observed[0].fields)[:-1]
         elif not observed and event["kind"] == "operation":
-            _, request = format_call(revive(event.get("value")))
-            labels = (request,)
-        yield StepMarker(event["t"], event["node"], event["kind"], text, labels)
+            labels = (trigger,)
+        sends = any("send" in effect for effect in event.get("effects", ()))
+        yield StepMarker(event["t"], event["node"], event["kind"], text, labels, trigger, sends)

@@ -20,15 +20,22 @@ class Choice:
         window: Start and end time in µs.
         pairs: The (monitor, target) pairs of a ``suspicion`` plot.
         only: The message filter of a ``spacetime`` plot.
+        compress: Whether a ``spacetime`` plot leaves out idle time and routine messages.
     """
 
     window: Span | None = None
     pairs: Sequence[tuple[str, str]] = ()
     only: Filter | None = None
+    compress: bool = False
 
     @classmethod
     def parse(
-        cls, window: str | None = None, pairs: Sequence[str] = (), only: str | None = None
+        cls,
+        window: str | None = None,
+        pairs: Sequence[str] = (),
+        only: str | None = None,
+        *,
+        compress: bool = False,
     ) -> Choice:
         """Parse CLI option values such as ``5s..5.2s``, ``n1:n5`` and ``type=Vote``.
 
@@ -38,6 +45,7 @@ class Choice:
             None if window is None else _window(window),
             tuple(map(_pair, pairs)),
             None if only is None else Filter.parse(only),
+            compress,
         )
 
 

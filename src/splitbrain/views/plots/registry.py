@@ -73,8 +73,10 @@ KINDS: dict[str, PlotKind] = {
         lambda run, _: latency_figure(run),
     ),
     "spacetime": PlotKind(
-        "space-time diagram of the messages in a short window; X marks a dropped message",
-        lambda run, choice: spacetime_figure(run, choice.only, whole=choice.window is not None),
+        "space-time diagram: messages as labelled arrows, states as bars, idle time compressed",
+        lambda run, choice: spacetime_figure(
+            run, choice.only, whole=choice.window is not None, compress=choice.compress
+        ),
     ),
     "timeline": PlotKind(
         "nodes up, down, paused; faults; number of suspicions", lambda run, _: timeline_figure(run)

@@ -97,20 +97,24 @@ def _find_diagram(run: RunView, default: str) -> Diagram | None:
     is_exchange = default == "operations" and bool(details.history) and not is_background
     is_wanted = {
         "timeline": True,
-        "roles": not run.operations,
+        "roles": not run.operations or bool(details.history),
+        "in-doubt": bool(details.history),
         "operations": is_exchange
         or (is_violated and not run.counterexample and has_latencies(run)),
     }
     if not is_wanted.get(default):
         return None
     try:
-        diagram = select_diagram(run)
+        diagram = select_diagram(run, compress=True)
     except PlotError:  # no message was sent, or too many at once
         return None
     if len({node for one in diagram.arrows for node in (one.src, one.dst)}) > _MAX_DIAGRAM_ROWS:
         return None
     # The window is then at the first fault, which may be far from every operation.
-    is_arbitrary = (
-        is_exchange and run.faults and not is_violated and diagram.total > DEFAULT_MESSAGES
+    misses_calls = not diagram.has_subject and diagram.total > DEFAULT_MESSAGES
+    is_arbitrary = misses_calls and (
+        default == "in-doubt"
+        or (default == "roles" and run.operations)
+        or (is_exchange and run.faults and not is_violated)
     )
     return None if is_arbitrary else diagram

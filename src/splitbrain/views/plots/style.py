@@ -126,14 +126,18 @@ def panels_of(figure: Figure) -> list[Axes]:
 
 
 def time_figure(
-    run: RunView, panels: Sequence[Panel], more: str = "", below: Panel | None = None
+    run: RunView,
+    panels: Sequence[Panel],
+    more: str = "",
+    below: Panel | None = None,
+    width: float = 7.5,
 ) -> Figure:
     """Draw stacked panels on the run's time axis, and ``below`` under that axis.
 
     ``more`` is appended to the caption.
     """
     stacked = [*panels, below] if below else panels
-    figure, axes = new_figure([height for height, _ in stacked])
+    figure, axes = new_figure([height for height, _ in stacked], width)
     for axis, (_, draw) in zip(axes, stacked, strict=True):
         draw(axis)
     axes = axes[: len(panels)]
@@ -224,6 +228,16 @@ def text_magnification(axes: Axes) -> float:
     """Return how much more of the width of ``axes`` a label takes than in a default plot."""
     usual = 0.775 * 7.5  # inches between matplotlib's default margins, before the layout
     return float(round(font_scale() * usual * axes.figure.dpi / axes.bbox.width, 3))
+
+
+def axis_fraction(axes: Axes | None, at_us: int, span: tuple[int, int]) -> float:
+    """Return where a time lies on an axis that shows ``span``, from 0 to 1."""
+    if axes is None or axes.get_xscale() == "linear":
+        return (at_us - span[0]) / (span[1] - span[0])
+    begin, at, end = axes.xaxis.get_transform().transform(
+        [*map(seconds, (span[0], at_us, span[1]))]
+    )
+    return float((at - begin) / (end - begin))
 
 
 def seconds(us: float) -> float:

@@ -14,6 +14,7 @@ from splitbrain.views.plots.style import (
     VIOLATION_COLOUR,
     Panel,
     annotate,
+    axis_fraction,
     seconds,
     shorten_label,
     text_magnification,
@@ -136,16 +137,15 @@ def subtract_spans(span: Span, holes: Iterable[Span]) -> list[Span]:
     return [part for part in parts if part[0] < part[1]]
 
 
-def _extent(lane: Lane, span: Span) -> tuple[float, float]:
+def _extent(axes: Axes, lane: Lane, span: Span) -> tuple[float, float]:
     """Return where a lane's bars and marks begin and end, as fractions of the axis."""
     places = [*lane.marks, *(at for bar in lane.bars for at in bar)]
-    length = span[1] - span[0]
-    return (min(places) - span[0]) / length, (max(places) - span[0]) / length
+    return axis_fraction(axes, min(places), span), axis_fraction(axes, max(places), span)
 
 
 def _annotate_beside(axes: Axes, row: int, lane: Lane, span: Span, columns: int) -> bool:
     """Write the lane's text after or before its bars, and return whether there was space."""
-    first, last = _extent(lane, span)
+    first, last = _extent(axes, lane, span)
     width, gap = (len(lane.text) + 2) / columns, 3 if lane.bars else 7
     if width <= 1 - last:
         _annotate_lane(axes, lane, lane.text, (last, row), xytext=(gap, 0))
@@ -159,7 +159,7 @@ def _annotate_beside(axes: Axes, row: int, lane: Lane, span: Span, columns: int)
 def _annotate_above(axes: Axes, row: int, lane: Lane, span: Span, columns: int) -> None:
     """Write the lane's text in the upper part of its row."""
     text = shorten_label(lane.text, columns)
-    x = max(0, min(_extent(lane, span)[0], 1 - len(text) / columns))
+    x = max(0, min(_extent(axes, lane, span)[0], 1 - len(text) / columns))
     _annotate_lane(axes, lane, text, (x, row - 0.19), xytext=(1, 0))
 
 

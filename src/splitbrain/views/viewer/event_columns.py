@@ -14,12 +14,14 @@ import msgspec
 
 from splitbrain.sim.cluster.twins import SUFFIX
 from splitbrain.sim.trace.validate import KINDS
+from splitbrain.views.diagram_labels import DETAIL_FIELDS, message_detail
 
 CHANGES, REPLIES, OBSERVES, TIMERS = 1, 2, 4, 8
 """Per-event flags: changed state, completed an operation, emitted an observation, used a timer."""
 _EFFECT_FLAGS = {b"reply": REPLIES, b"observe": OBSERVES, b"set": TIMERS, b"cancel": TIMERS}
 _EFFECT = re.compile(rb'\{"(reply|observe|set|cancel)":')
-_COLUMNS = ("t", "node", "src", "kind", "type", "cause", "marks")
+_DETAIL = re.compile("|".join(f'"{name}":' for name in DETAIL_FIELDS).encode())
+_COLUMNS = ("t", "node", "src", "kind", "type", "cause", "marks", "detail")
 
 
 class LeaderDelta(msgspec.Struct, gc=False):
@@ -69,14 +71,16 @@ class Columns:
 
     ``t`` is the time in µs since the previous event. ``node``, ``src``, ``kind`` and ``type`` are
     name ids (-1 for none). ``cause`` is the distance back to the causing event (0 for none).
-    ``marks`` holds the flags computed by `event_flags`.
+    ``marks`` holds the flags computed by `event_flags`, and ``detail`` the name id of a
+    message's `message_detail`.
     """
 
     def __init__(self, nodes: Iterable[str]) -> None:
         self.nodes = NameTable(nodes)
         self.kinds = NameTable(KINDS)
         self.types = NameTable()
-        self.t = array("d")
+        self.details = NameTable()
+        self.t, self.detail = array("d"), array("i")
         self.node, self.src, self.kind = array("i"), array("i"), array("i")
         self.type, self.cause, self.marks = array("i"), array("i"), array("i")
         self._last = 0
@@ -96,19 +100,24 @@ class Columns:
         self.cause.append(0 if cause is None else number - cause)
         marks = event_flags(event, line)
         self.marks.append(marks)
+        self.detail.append(self.details[_detail_of(event.value) if src >= 0 else None])
         return marks
 
     @property
     def sizes(self) -> tuple[int, ...]:
         """A checkpoint of the index, to which `truncate` can roll back."""
-        return len(self.t), self._last, len(self.nodes), len(self.kinds), len(self.types)
+        return len(self.t), self._last, *map(len, self._tables)
+
+    @property
+    def _tables(self) -> tuple[NameTable, ...]:
+        return self.nodes, self.kinds, self.types, self.details
 
     def truncate(self, sizes: tuple[int, ...]) -> None:
         """Remove the events and names that were added since the index had these `sizes`."""
         count, self._last, *names = sizes
         for name in _COLUMNS:
             del getattr(self, name)[count:]
-        for table, size in zip((self.nodes, self.kinds, self.types), names, strict=True):
+        for table, size in zip(self._tables, names, strict=True):
             while len(table) > size:
                 table.popitem()
 
@@ -136,6 +145,12 @@ def event_flags(event: Line, line: bytes) -> int:
         for effect in _EFFECT.findall(line, effects):
             marks |= _EFFECT_FLAGS[effect]
     return marks
+
+
+def _detail_of(value: msgspec.Raw) -> str | None:
+    if not _DETAIL.search(value):  # most messages are never decoded
+        return None
+    return message_detail(msgspec.json.decode(value)) or None
 
 
 def class_of(value: msgspec.Raw) -> str | None:

@@ -14,6 +14,7 @@ from typing import Any, NamedTuple
 import msgspec
 
 from splitbrain.protocols.standing import STANDING_FIELDS
+from splitbrain.report.run_timeline import fault_words
 from splitbrain.report.run_timeline.narration import narrate
 from splitbrain.report.run_timeline.record import RunRecord, record_trace
 from splitbrain.sim.cluster.recorder import encode_json
@@ -175,6 +176,7 @@ class GrowingPage:
         # These are cached, so that `update` does not read a run that has gone on meanwhile.
         shown_facts(record)
         record.undone_steps()
+        record.cached(fault_words)
         return narrate(record, is_over=False)
 
     def _read_trace(self, scan: _ResumableScan, end_us: int) -> _TracedRun:

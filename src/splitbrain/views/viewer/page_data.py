@@ -16,7 +16,7 @@ from typing import Any
 import msgspec
 
 from splitbrain.report.explanation import explain_stored
-from splitbrain.report.run_timeline import current_timeline
+from splitbrain.report.run_timeline import current_timeline, fault_words
 from splitbrain.report.run_timeline.narration import narrate
 from splitbrain.report.run_timeline.record import RunRecord, record_trace
 from splitbrain.sim.cluster.recorder import encode_json
@@ -24,6 +24,8 @@ from splitbrain.sim.trace.read import iter_events
 from splitbrain.sim.trace.validate import TraceError, check_header
 from splitbrain.sim.units import format_duration
 from splitbrain.sim.validation import FieldError
+from splitbrain.views.diagram_labels import ANSWER_WORDS, LOSS_WORDS, STATE_LABELS
+from splitbrain.views.lane_states import lane_states
 from splitbrain.views.shown_facts import shown_facts
 from splitbrain.views.viewer.chart_series import LIFECYCLE_KINDS, SeriesCollector
 from splitbrain.views.viewer.detector_comparison import detector_comparison
@@ -31,7 +33,6 @@ from splitbrain.views.viewer.event_columns import OBSERVES, REPLIES, Columns, Li
 from splitbrain.views.viewer.guarantees import guarantees_data
 from splitbrain.views.viewer.in_flight_messages import InFlightTracker
 from splitbrain.views.viewer.initial_state import StateReplayer, build_initial_states
-from splitbrain.views.viewer.lane_states import lane_states
 from splitbrain.views.viewer.leaders import Change, LeaderTracker, with_computed_standings
 from splitbrain.views.viewer.linearization import linearization_data
 from splitbrain.views.viewer.network import network_data
@@ -253,6 +254,7 @@ class TraceScan:
         record = self._read_record()
         facts, undone_steps = shown_facts(record), record.undone_steps()
         checks = (self.source.result or {}).get("checks", ())
+        labels = record.cached(fault_words)
         violated = {check["check"] for check in checks if "counterexample" in check}
         return {
             "header": self.header,
@@ -264,6 +266,8 @@ class TraceScan:
             "nodes": columns.nodes.listed,
             "kinds": columns.kinds.listed,
             "types": columns.types.listed,
+            "details": columns.details.listed,
+            "words": {"answers": ANSWER_WORDS, "losses": LOSS_WORDS, "states": STATE_LABELS},
             "count": len(columns.t),
             "whole": whole,
             "first": part.first,
@@ -278,7 +282,9 @@ class TraceScan:
             "leaders": self._leader_changes(record, undone_steps),
             "leaders_in_memory": self._leader_changes(record, ()) if undone_steps else None,
             "term_word": record.untraced.term_word,
-            "faults": collector.faults,
+            "faults": [
+                {**one, "label": labels.get(one["index"], one["label"])} for one in collector.faults
+            ],
             "flying": self._in_flight.messages(part.first),
             "history": operations,
             "judged": linearization_data(self.header, operations, violated)

@@ -43,7 +43,7 @@ const verdicts = () => {
 };
 
 const timeline = (entries) =>
-  sb.el('section', {}, sb.el('h3', {}, 'What happened'), sb.el('ul', {}, entries.map((line) => sb.el('li', {}, sb.el('button', { type: 'button', class: 'jump', onclick: () => sb.goText(`${line.from_us}us`) }, sb.el('time', {}, sb.timeRange(line))), ` ${line.text}`))));
+  sb.el('section', {}, sb.el('h3', {}, 'What happened'), sb.el('ul', {}, entries.map((line) => sb.el('li', {}, sb.el('button', { type: 'button', class: 'jump', onclick: () => sb.showMoment(line.from_us) }, sb.el('time', {}, sb.timeRange(line))), ` ${line.text}`))));
 
 const faults = () =>
   sb.el(

@@ -137,21 +137,19 @@ const cross = (_, [x, y], size) => {
   stroke([x - half, y + half], [x + half, y - half]);
 };
 
-const LOST = { loss: 'dropped', message: 'dropped', partition: 'partition', 'destination down': 'down' };
-
 /** Whether a message went to the other copy of a traitor, which is drawn, and not to this one. */
 const isForTwin = (i) => sb.kinds[sb.kind[i]] === 'drop' && sb.dropReason(sb.event(i).reason).kind === 'twin';
 
 /** Why a message was lost, in a word or two: "loss (fault (0))" is "lost". */
 const lostWords = (reason) => {
   const { kind } = sb.dropReason(reason);
-  return LOST[kind] ?? kind;
+  return sb.run.words.losses[kind] ?? kind;
 };
 
 const nameOf = (i, fate, isLost) => {
   const lost = isLost ? ` ✕ ${lostWords(sb.event(i).reason)}` : '';
   const late = { delay: ', delayed', hold: ', held', duplicate: ', duplicated' }[fate] ?? '';
-  return `${sb.types[sb.type[i]] ?? ''}${sb.messageLook(i).detail || sb.messageDetail(sb.event(i).value)}${lost}${late}`;
+  return `${sb.types[sb.type[i]] ?? ''}${sb.messageLook(i).detail || sb.messageDetail(i)}${lost}${late}`;
 };
 
 const PARTS = [0.5, 0.35, 0.65, 0.2, 0.8]; // of its way, where a message may be named
@@ -164,7 +162,7 @@ const label = (text, lost, i, [x1, y1], [x2, y2]) => {
   d.pen.font = sb.font(12);
   const aside = d.pen.measureText(text).width / 2 + sb.px(5);
   const places = PARTS.flatMap((part) => [1, -1].map((side) => [x1 + (x2 - x1) * part + side * aside, y1 + (y2 - y1) * part]));
-  const hasValue = sb.proposerColor(0) === null ? sb.outcomeWord(sb.event(i).value) !== null : sb.valueColorOf(sb.event(i).value) !== null;
+  const hasValue = sb.proposerColor(0) === null ? sb.outcomeWord(i) !== null : sb.valueColorOf(sb.event(i).value) !== null;
   d.texts.push({ key, text, places, first: lost || chain.has(i) || hasValue, look: { color: lost ? 'fail' : 'ink' } });
 };
 

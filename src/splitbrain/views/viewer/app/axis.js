@@ -66,6 +66,22 @@ sb.closeUp = (i, many = 90) => {
   sb.setSpan(sb.t[from] - size * 0.03, Math.min(sb.run.end_us, sb.t[until] + size * (last ? 0.2 : 0.03)));
 };
 
+/** Goes to a moment, and shows the messages around it: most of them lead up to it, since it is their result. */
+sb.showMoment = (us, before = 22, after = 14) => {
+  sb.goTime(us);
+  const ends = sb.kinds.map((kind) => kind === 'message' || kind === 'drop');
+  const nearest = (start, step, count) => {
+    const found = [];
+    for (let i = start; i >= 0 && i < sb.run.count && found.length < count; i += step) if (ends[sb.kind[i]] && sb.shown(i)) found.push(i);
+    return found;
+  };
+  const messages = [...nearest(sb.cursor, -1, before), ...nearest(sb.cursor + 1, 1, after)];
+  const times = [sb.now, ...messages.flatMap((i) => [sb.t[i], sb.t[sb.cause[i]] ?? sb.t[i]])];
+  const [from, until] = [Math.min(...times), Math.max(...times)];
+  if (messages.length) sb.setSpan(from - (until - from) / 20, until + (until - from) / 20);
+  else sb.reveal(sb.now);
+};
+
 sb.on('load', () => {
   const { from_us: from, until_us: until } = sb.span;
   if (until - from > 1) sb.setSpan(from, until);

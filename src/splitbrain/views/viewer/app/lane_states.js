@@ -1,11 +1,12 @@
 // The protocol's state on the lanes: suspicions, doubt, rumors, and roles other than the leader's.
 
 const d = sb.diagram;
+const worded = (kind, text) => sb.run.words.states[kind].map((label) => label.replace('{}', () => text)); // views/diagram_labels.py
 const KINDS = { // `texts` are the labels, of which the first that fits is written
-  suspicion: { color: 'fail', sign: () => `red band: suspects${detectors().length > 1 ? ` (${detectors().join(', then ')})` : ''}`, texts: (peers, detector) => [`${detectors().length > 1 ? `${detector} ` : ''}suspects ${peers}`, peers] },
-  doubt: { color: 'info', sign: () => 'yellow band: in doubt', texts: (names) => [...(sb.isLesson() ? [] : [`in doubt about ${names}`]), 'in doubt'] },
-  rumor: { color: 'ok', sign: () => 'green band: knows a rumor', texts: (rumors) => [`knows ${rumors}`, rumors] },
-  leader: { color: 'accent', sign: () => 'blue band: leader', texts: (term) => [...(term ? [`leader, ${sb.termWord()} ${term}`] : []), 'leader'] },
+  suspicion: { color: 'fail', sign: () => `red band: suspects${detectors().length > 1 ? ` (${detectors().join(', then ')})` : ''}`, texts: (peers, detector) => worded('suspicion', peers).map((text, at) => (at === 0 && detectors().length > 1 ? `${detector} ${text}` : text)) },
+  doubt: { color: 'info', sign: () => 'yellow band: in doubt', texts: (names) => worded('doubt', names).slice(sb.isLesson() ? 1 : 0) },
+  rumor: { color: 'ok', sign: () => 'green band: knows a rumor', texts: (rumors) => worded('rumor', rumors) },
+  leader: { color: 'accent', sign: () => 'blue band: leader', texts: (term) => worded('leader', `${sb.termWord()} ${term}`).slice(term ? 0 : 1) },
   candidate: { color: 'muted', sign: () => `grey band: ${sb.roleWord('candidate')}`, texts: () => [sb.roleWord('candidate')] },
 };
 let rows = []; // {kind, detector, periods: by node number, [[from µs, until µs, items]]}

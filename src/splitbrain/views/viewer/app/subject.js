@@ -37,19 +37,14 @@ sb.messageLook = (i) => {
   return { color: color ?? 'muted', detail: parts.length ? `(${parts.join(', ')})` : '' };
 };
 
-const OUTCOMES = new Map([['Vote', ['yes', 'yes', 'no']], ['Decide', ['commit', 'commit', 'abort']]]); // field, if true, if false
+/** The word for what the vote or decision that ends at event i says; null for other messages. */
+sb.outcomeWord = (i) => sb.run.words.answers.find((word) => word === sb.run.details[sb.detail[i]]) ?? null;
 
-/** The word for what a vote or decision says; null for other messages. */
-sb.outcomeWord = (message) => {
-  const [flag, yes, no] = OUTCOMES.get(message?.$) ?? [];
-  if (typeof message?.[flag] !== 'boolean') return null;
-  return message[flag] ? yes : no;
-};
-
-/** What to add to a message's name: its outcome, or the fields that the guide asks for. */
-sb.messageDetail = (message) => {
-  if (sb.outcomeWord(message)) return `(${sb.outcomeWord(message)})`;
-  const values = (sb.run.guide?.message_fields ?? []).map((name) => message?.[name]).filter((value) => value !== undefined);
+/** What to add to a message's name (views/diagram_labels.py). A lesson adds only outcomes, and the fields that it asks for. */
+sb.messageDetail = (i) => {
+  const detail = sb.isLesson() ? sb.outcomeWord(i) : sb.run.details[sb.detail[i]];
+  if (detail) return `(${sb.short(detail)})`;
+  const values = (sb.run.guide?.message_fields ?? []).map((name) => sb.event(i).value?.[name]).filter((value) => value !== undefined);
   return values.length ? `(${values.map((value) => sb.short(value ?? 'none', 12)).join(', ')})` : '';
 };
 
