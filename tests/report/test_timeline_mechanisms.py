@@ -490,6 +490,7 @@ def test_joint_configuration_is_listed_only_if_a_fault_is_in_its_way():
         "the voters become n1–n3 jointly with n1",
         "no majority is up and connected until the end",
     ]
+    assert LazyDetails(record_run(run))().voters == [(0, "n1"), (1_000_000, "n1 → n1–n3")]
 
 
 def test_voters_change_back_if_the_next_leader_lacks_the_configuration():

@@ -43,11 +43,6 @@ class Members(NamedTuple):
     outgoing: tuple[str, ...] = ()
     learners: tuple[str, ...] = ()
 
-    def describe_voters(self) -> str:
-        """Name the voters, and those of the old configuration if this one is joint."""
-        voters = format_nodes(self.voters)
-        return f"{voters} jointly with {format_nodes(self.outgoing)}" if self.outgoing else voters
-
 
 class Adoption(NamedTuple):
     """The time from which a node uses a configuration."""
@@ -199,7 +194,9 @@ def _is_disturbed(record: RunRecord, from_us: int, to_us: int) -> bool:
 def membership_facts(record: RunRecord) -> Iterator[Fact]:
     """Yield each configuration when it takes effect."""
     for number, (at, node, members) in enumerate(find_configurations_in_force(record)):
-        text = f"the voters become {members.describe_voters()}"
+        text = f"the voters become {format_nodes(members.voters)}"
+        if members.outgoing:
+            text += f" jointly with {format_nodes(members.outgoing)}"
         if members.learners:
             text += f", and the learners {format_nodes(members.learners)}"
         yield Fact(at, "membership", _describe_memberships, (node,), text=text, key=number)

@@ -11,7 +11,7 @@ from functools import partial
 from itertools import pairwise, takewhile
 from typing import Any, NamedTuple
 
-from splitbrain.report.run_timeline.facts import group_by
+from splitbrain.report.run_timeline.facts import format_nodes, group_by
 from splitbrain.report.run_timeline.leaders import election_facts, tenures_by_group
 from splitbrain.report.run_timeline.majority import find_lost_majorities
 from splitbrain.report.run_timeline.membership import find_adoptions, find_configurations_in_force
@@ -73,7 +73,7 @@ class Drift(NamedTuple):
 
 
 class Voters(NamedTuple):
-    """The voters of a configuration in words, from when it takes effect."""
+    """The voters in words, from when they take effect. Joint ones read ``n1 → n1–n3``."""
 
     from_us: int
     text: str
@@ -213,7 +213,11 @@ def _read_voters(record: RunRecord) -> list[Voters]:
         return []
     earlier = (one for one in record.cached(find_adoptions) if one.at_us < changes[0].at_us)
     first = [one for one in earlier if one.members.voters][:1]
-    return [Voters(one.at_us, one.members.describe_voters()) for one in (*first, *changes)]
+    voters = []
+    for at_us, _, members in (*first, *changes):
+        outgoing = f"{format_nodes(members.outgoing)} → " if members.outgoing else ""
+        voters.append(Voters(at_us, outgoing + format_nodes(members.voters)))
+    return voters
 
 
 def _find_rare(history: Sequence[OperationRecord]) -> list[OperationRecord]:
