@@ -20,7 +20,7 @@ import math
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from fractions import Fraction
 from itertools import cycle
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -29,17 +29,15 @@ from splitbrain._runtime.introspection.none_analysis import is_bundled
 from splitbrain._runtime.slow_run_notice import slow_run_notice
 from splitbrain._runtime.watchdog import TimeUp, call_with_timeout
 from splitbrain.scenarios.auto.generator import AutoNemesis
+from splitbrain.scenarios.bounded_reruns import BoundedReruns, EarlyStop, stall_evident_us
 from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.check_names import CheckName
-from splitbrain.scenarios.checks.registry import with_deferral
-from splitbrain.scenarios.checks.search_budget import Deferral
 from splitbrain.scenarios.checks.violation_kinds import HUNG, failures
 from splitbrain.scenarios.drawn_options import Option, options_of, without_options
 from splitbrain.scenarios.loader import scenario_of
 from splitbrain.scenarios.reading.draw_syntax import parse_draw
 from splitbrain.scenarios.reading.drawn_configurations import validating_values_late
 from splitbrain.scenarios.reading.overrides import format_assignment
-from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.verdict.simulator import silence
 from splitbrain.search.option_evidence import Need, OptionEvidence, Options, Sample
 
@@ -57,6 +55,7 @@ user's class the overrides that switch it ``off``. With ``any``, one of the opti
 
 MAX_RUNS = 24  # for all failures together
 MAX_EVENTS = 60_000
+_EVENTS_TO_FINISH = 60_000  # for the rerun that exceeds that budget
 _MAX_FRUITLESS_RUNS = 8  # if a seed fails in none of so many reruns, more would hardly tell
 _STRONG = 0.97  # the probability from which a report states a need as a fact
 _WEAK = 0.85
@@ -114,6 +113,13 @@ class _Completed(NamedTuple):
         return not self.violated if check == recovers.NAME else check not in self.violated
 
 
+class _Rerun(NamedTuple):
+    """A variant of a seed, and its run."""
+
+    scenario: Scenario
+    run: RunResult | EarlyStop
+
+
 class _Search:
     """Collects a campaign's seeds, and weighs what each of its failures needs."""
 
@@ -158,8 +164,10 @@ class _Search:
         has_operations = any(option.operation for option in self._options)
         if self._is_ours or not has_operations or failing.check or kind == HUNG or self._completed:
             return None
-        run = self._reruns.run(failing.seed, Options(), failing.seed)
-        if run is None or run.cluster.now > 0 or kind not in dict(failures(run)):
+        rerun = self._reruns.run(failing.seed, Options(), failing.seed)
+        if rerun is None or isinstance(run := rerun.run, EarlyStop):
+            return None
+        if run.cluster.now > 0 or kind not in dict(failures(run)):
             return None
         # An operation that raised is the last one of the history, and has no outcome.
         pending = [type(one.call).__name__ for one in run.history[-1:] if one.outcome is None]
@@ -222,10 +230,11 @@ class _Search:
                     return
             tried.add(off)
             shift = number // len(seeds) if has_rate else number + 1
-            run = self._reruns.run(original.seed, off, original.seed + shift)
-            if run is None:
+            rerun = self._reruns.run(original.seed, off, original.seed + shift, original.check)
+            if rerun is None:
                 return
-            on = Options(self._words({**run.scenario.drawn, "nodes": len(run.scenario.nodes)}))
+            variant, run = rerun
+            on = Options(self._words({**variant.drawn, "nodes": len(variant.nodes)}))
             _add_run(sample, run, on, kind, original.check)
 
 
@@ -236,12 +245,12 @@ class _Reruns:
         self._scenario = scenario
         self._limit_s = limit_s
         self._runs_left = MAX_RUNS
-        self._events_left = MAX_EVENTS
+        self._reruns = BoundedReruns(MAX_EVENTS + _EVENTS_TO_FINISH)
         self._without_size: dict[Option, Scenario] = {}
 
     @property
     def are_left(self) -> bool:
-        return self._runs_left > 0 and self._events_left > 0
+        return self._runs_left > 0 and self._reruns.work_left > _EVENTS_TO_FINISH
 
     def overrides(self, off: Options) -> dict[str, Any]:
         """Return what switches options off, leaving alone what the user or the class has set."""
@@ -255,14 +264,14 @@ class _Reruns:
             if path in drawn_paths or path.startswith("draw.")
         }
 
-    def run(self, seed: int, off: Options, new_seed: int) -> RunResult | None:
+    def run(self, seed: int, off: Options, new_seed: int, check: str = "") -> _Rerun | None:
         """Run what ``seed`` drew, with the schedule of ``new_seed``; None if that is impossible."""
 
-        def simulate() -> RunResult:
-            variant = with_deferral(self._variant(seed, off), Deferral(is_rerun=True))
-            run = run_scenario(variant, new_seed, trace=False, raises=False, probing="in-place")
-            self._events_left -= run.cluster.engine.events_processed
-            return run
+        def simulate() -> _Rerun | None:
+            variant = self._variant(seed, off).for_seed(new_seed)
+            give_up_us = stall_evident_us(variant) if check == recovers.NAME else math.inf
+            run = self._reruns.run(variant, new_seed, give_up_us=give_up_us)
+            return None if run is EarlyStop.BUDGET_SPENT else _Rerun(variant, run)
 
         self._runs_left -= 1
         # The class may reject the overrides. That must not cost the user the verdict.
@@ -276,7 +285,7 @@ class _Reruns:
         if size := next((option for option in options if option.is_size), None):
             scenario = self._resized(size)  # the faults must be generated anew
         others = [option for option in options if not option.is_size]
-        return replace(without_options(scenario.for_seed(seed), others), metrics=())
+        return without_options(scenario.for_seed(seed), others)
 
     def _resized(self, size: Option) -> Scenario:
         if size not in self._without_size:
@@ -289,8 +298,13 @@ class _Reruns:
         return self._without_size[size]
 
 
-def _add_run(sample: Sample, run: RunResult, on: Options, kind: str, check: str) -> None:
+def _add_run(
+    sample: Sample, run: RunResult | EarlyStop, on: Options, kind: str, check: str
+) -> None:
     """Count a rerun as a failure or a pass, unless it can have missed the failure ``kind``."""
+    if isinstance(run, EarlyStop):  # it has stalled, like the failing seeds
+        sample.failures[on] += 1
+        return
     if run.error is not None:
         if kind in dict(failures(run)):
             sample.failures[on] += 1

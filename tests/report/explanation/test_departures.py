@@ -165,7 +165,7 @@ def test_short_rerun_guides_the_search_but_only_a_whole_one_shows_a_cause(
 
     def recording(self, takeover, *, is_short=False):
         were_short.append(is_short)
-        return simulate(self, takeover, is_short=is_short) and is_confirmed
+        return simulate(self, takeover, is_short=is_short) and (is_short or is_confirmed)
 
     monkeypatch.setattr(reruns.Reruns, "_simulate", recording)
     run = run_of(CommitsAlone, faults=[], checks=["replicated-log"], duration="1s")

@@ -11,6 +11,7 @@ from splitbrain.report.explanation import explain, needed_faults
 from splitbrain.scenarios.checks import search_budget
 from splitbrain.search import confirmation
 from splitbrain.sim.cluster import Cluster
+from tests.verdicts.experiment_cases import STALLING_RAFT
 
 pytestmark = pytest.mark.moderate
 
@@ -176,6 +177,67 @@ def test_raising_an_error_does_not_try_the_faults(simulations):
     with pytest.raises(sb.RunError):
         boots(crash("n1", 1), protocol=Fragile)
     assert len(simulations) == 1
+
+
+def test_rerun_ends_soon_after_a_safety_violation_has_recurred(simulations):
+    found = explain(boots(crash("n2", 1), crash("n1", 2), crash("n1", 3)))
+    assert found.needless_faults == 1
+    ends_us = [cluster.now for cluster in simulations if cluster.recorder is None]
+    assert min(ends_us) < 4 * sb.SECOND and max(ends_us) == 10 * sb.SECOND
+
+
+@sb.process(clock=True)
+class Sulks:
+    """A store that refuses calls for 40 s per restart. It ticks, so that a stall is costly."""
+
+    initial: sb.Machine | None = None
+    machine: sb.Machine | None = sb.durable(None)
+    boots: int = sb.durable(0)
+    opens_us: int = sb.volatile(0)
+
+    def on_start(self, ctx):
+        self.machine = self.initial if self.machine is None else self.machine
+        self.opens_us = ctx.now() + self.boots * 40 * sb.SECOND
+        self.boots += 1
+        ctx.set_timer(Tick(), 4 * sb.MS)
+
+    @sb.on_timer(Tick)
+    def tick(self, ctx, timer):
+        ctx.set_timer(timer, 4 * sb.MS)
+
+    @sb.on(sb.Request)
+    def receive_request(self, ctx, src, request):
+        outcome = sb.fail("closed")
+        if ctx.now() >= self.opens_us:
+            self.machine, result = self.machine.apply(request.command)
+            outcome = sb.ok(result)
+        ctx.send(src, sb.Response(request.session, request.sequence, outcome))
+
+
+def sulks(*faults):
+    traffic = {"clients": 1, "think": "100ms", "keys": 1, "mix": {"put": "100%"}}
+    scenario = {"protocol": Sulks, "nodes": 1, "traffic": traffic, "checks": ["recovers"]}
+    return sb.run(scenario, seed=1, faults=[*faults], duration="5s")
+
+
+@pytest.mark.slow
+def test_slow_recovery_is_not_taken_for_the_same_stall():
+    pauses = [{"at": f"{second}s", "for": "100ms", "pause": "n1"} for second in (3, 4)]
+    run = sulks(crash("n1", 1), crash("n1", 2), *pauses)
+    trials = needed_faults.try_without_faults(run, "recovers", run.end_us, lambda rerun: rerun())
+    # One crash stalls the store for long enough to be given up, but it then recovers in time.
+    assert [*trials.needed.values()] == [described("n1", 2), described("n1", 1)]
+    assert len(trials.needless) == 2
+
+
+@pytest.mark.slow
+def test_stall_under_a_lasting_fault_is_simulated_to_its_deadline_once(simulations):
+    pauses = [{"at": f"{ms}ms", "for": "10ms", "pause": "n2"} for ms in (100, 200, 300)]
+    run = sb.run(STALLING_RAFT, seed=1, faults=[*pauses, *STALLING_RAFT["faults"]])
+    simulations.clear()
+    trials = needed_faults.try_without_faults(run, "recovers", run.end_us, lambda rerun: rerun())
+    assert trials.is_complete and [*trials.needed] == [3]
+    assert sum(cluster.now >= run.end_us for cluster in simulations) == 1
 
 
 async def sleeper(node):

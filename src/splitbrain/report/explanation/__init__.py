@@ -197,7 +197,8 @@ def _with_experiments(witness: Witness, run: RunResult, try_faults: bool) -> Wit
         if run.error is not None:
             run.error.is_start_race = True
     if try_faults and kind != HUNG:
-        witness = replace(witness, trials=try_without_faults(run, kind, witness.time_us, repeat))
+        trials = try_without_faults(run, kind, witness.time_us, partial(_quietly, run, kind))
+        witness = replace(witness, trials=trials)
     return witness
 
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from splitbrain.scenarios.bounded_reruns import Recurrence
 from splitbrain.scenarios.checks import contracts, recovers
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.deadlines import stable_from
@@ -40,6 +41,22 @@ class Failure:
         reads_suspicions = check is not None and check.contract is contracts.DETECTOR
         self._is_of_detector = reads_suspicions and len(self._violation.counterexample.nodes) == 2
         self._is_of_recovery = self._check == recovers.NAME
+
+    @property
+    def is_stall(self) -> bool:
+        """Whether the system has stopped serving, which only a long extension of a run shows."""
+        return self._is_of_recovery
+
+    def recurrence(self) -> Recurrence | None:
+        """Return this failure if it is certain as soon as it has recurred in an unfinished run."""
+        run = self._run
+        rule = self._violation.obligation
+        check_id = CheckName.parse(self._check).id
+        is_of_safety = check_id in CHECKS and rule is not None and not rule.liveness
+        # Programs add to a run's result when it is closed.
+        if not is_of_safety or run.probe is not None or run.scenario.kinds.has_programs:
+            return None
+        return Recurrence(check_id, self._violation.counterexample.time_us, self.is_in)
 
     def limit_checks(self, cluster: Cluster) -> None:
         """Prepare a rerun, so that its checks keep this failure's deadline and pair of nodes."""

@@ -30,16 +30,16 @@ from splitbrain.report.explanation.departures.overrides import (
     Subclass,
 )
 from splitbrain.report.explanation.departures.parents import choose_bases, own_ancestors
-from splitbrain.report.explanation.departures.reruns import PATIENCE, Reruns
+from splitbrain.report.explanation.departures.reruns import Reruns
 from splitbrain.report.explanation.departures.shadow import (
     Behaviour,
     Position,
     RecordedStep,
     Shadow,
-    Stopped,
     Takeover,
 )
 from splitbrain.report.explanation.departures.statements import Statement, definition_of
+from splitbrain.scenarios.bounded_reruns import PATIENCE, Stopped
 from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.runner import repeat_run
 

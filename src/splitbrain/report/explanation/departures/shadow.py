@@ -33,15 +33,12 @@ from splitbrain.protocols.step import (
 from splitbrain.protocols.values import NodeId, Signed
 from splitbrain.report.explanation.departures.overrides import Method, Subclass
 from splitbrain.report.explanation.step_lines import without_shortcuts
+from splitbrain.scenarios.bounded_reruns import Stopped
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.instrumented_step import InstrumentedContext
 
 T = TypeVar("T")
 _EFFECTS_PER_STEP = 4  # a step with more of them counts as several
-
-
-class Stopped(Exception):
-    """Ends a rerun of which nothing more is needed, or whose budget is spent."""
 
 
 class Position(NamedTuple):
