@@ -164,7 +164,7 @@ def test_an_interrupt_keeps_the_finished_kinds_and_the_attempts(
     attempt = CandidateRunner.attempt
 
     def interrupted(self: CandidateRunner, raw: Any, seed: int) -> Any:
-        if self.kind == TWO and self.made == 2:
+        if self.kind == THREE and self.made == 2:
             raise KeyboardInterrupt
         return attempt(self, raw, seed)
 
@@ -204,7 +204,7 @@ def test_a_campaign_without_the_failure_is_refused(splitbrain: Splitbrain) -> No
     sb.campaign("model/s.yaml", seeds=2, out="found")
     for words, message in {
         ("passed",): "none of its 2 seeds failed",
-        ("found", "--kind", "converged"): f"found: {THREE}, {TWO}",
+        ("found", "--kind", "converged"): f"found: {TWO}, {THREE}",
         ("found", "--seed", "9"): "seed 9 did not fail",
     }.items():
         done = splitbrain("shrink", *words)
@@ -233,6 +233,15 @@ def test_code_in_the_campaign_folder_needs_trust(splitbrain: Splitbrain) -> None
     done = splitbrain("shrink", "found")
     assert done.exit_code == 2 and "--trust" in done.stderr and "ticking" not in sys.modules
     assert splitbrain("shrink", "found", "--trust").exit_code == 0
+
+
+def test_the_explained_failure_is_shrunk_before_a_more_frequent_one() -> None:
+    rows = [
+        {"seed": 3, "failures": [{"kind": "linearizable"}]},
+        {"seed": 2, "failures": [{"kind": "sequential"}, {"kind": "linearizable"}]},
+        {"seed": 4, "failures": [{"kind": "converged"}]},
+    ]
+    assert [*seeds_by_kind(rows)] == ["sequential", "linearizable", "converged"]
 
 
 def test_the_earliest_violation_is_shrunk_first() -> None:

@@ -116,8 +116,9 @@ def command(
     Writes minimal.yaml, test_minimal.py, story.txt and explanation.json. Repeat the command to
     resume a stopped search.
 
-    Given a campaign's folder, shrinks one failure of each kind into a subfolder of its own. The
-    limits --runs and --time apply to each kind.
+    Given a campaign's folder, shrinks one failure of each kind into a subfolder of its own,
+    beginning with the one that `fuzz` explained first. The limits --runs and --time apply to each
+    kind.
 
     Exits with 0 if a failure was shrunk, with 2 if there is none.
     """

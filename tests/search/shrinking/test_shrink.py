@@ -6,6 +6,7 @@ from collections.abc import Callable
 
 import pytest
 
+from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.protocols.values import SECOND
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.loader import from_value, load
@@ -79,3 +80,26 @@ def test_repetitions_of_a_workload_entry_are_removed_individually() -> None:
     best = Shrinker(case, CandidateRunner(kind)).run()
     assert size_of(best).calls == len(best.raw["workload"]) == 2
     assert not any("times" in line for line in best.raw["workload"])
+
+
+class ReadsLocally(RaftServer):
+    def answer_or_queue_read(self, ctx, request):
+        self.answer_read(ctx, request)
+
+
+def test_calls_and_clients_of_pinned_traffic_are_removed() -> None:
+    traffic = {"clients": 6, "pinned": True, "think": "50ms", "keys": 1}
+    traffic["client"] = {"timeout": "50ms", "deadline": "100ms"}
+    scenario = {
+        "protocol": f"{__name__}:ReadsLocally",
+        "nodes": 3,
+        "traffic": {**traffic, "mix": {"get": "50%", "put": "50%"}},
+        "faults": [{"at": "600ms", "for": "1s", "partition": {"isolate": "leader"}}],
+        "parameters": {"check_quorum": False},
+        "checks": ["linearizable"],
+        "duration": "1500ms",
+    }
+    case, kind = first_failure(from_value(scenario))
+    best = Shrinker(case, CandidateRunner(kind, seeds=0)).run()
+    assert size_of(best).calls <= 3 < size_of(case).calls
+    assert best.raw["traffic"]["pinned"] and best.raw["traffic"]["clients"] <= 3

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from splitbrain.search.shrinking.workload import expand_workload
+from splitbrain.search.shrinking.workload import expand_workload, with_lowest_client_numbers
 
 pytestmark = pytest.mark.moderate
 
@@ -22,3 +22,11 @@ def test_expanded_operations_are_pinned_to_their_nodes() -> None:
     assert expand_workload([one, other], made) == expected
     assert expand_workload([one, other])[1]["node"] == {"random": 1}
     assert expand_workload([{**one, "times": 1_000}]) == [{**one, "times": 1_000}]
+
+
+def test_renumbered_clients_stay_distinct_and_keep_their_servers() -> None:
+    calls = [{"client": name} for name in ("c7", "c5", "c4", "c7")]
+    unpinned = with_lowest_client_numbers(calls, period=1)
+    assert [call["client"] for call in unpinned] == ["c3", "c2", "c1", "c3"]
+    pinned = with_lowest_client_numbers(calls, period=3)
+    assert [call["client"] for call in pinned] == ["c4", "c2", "c1", "c4"]

@@ -74,16 +74,23 @@ def read_campaign(folder: Path) -> StoredCampaign:
 
 
 def seeds_by_kind(rows: Iterable[Row]) -> dict[str, list[int]]:
-    """Group the failing seeds by kind, with the most frequent kind first.
+    """Group the failing seeds by kind, in the order in which to shrink them.
+
+    The first is the failure that ``fuzz`` explains first: the earliest one of the lowest seed. The
+    others follow by frequency.
 
     Within a kind, the seeds that are cheapest to shrink come first: those with the earliest
     violation, and then those with the fewest faults.
     """
     costs: dict[str, dict[int, tuple[float, int, int]]] = {}
+    first_kinds: dict[int, str] = {}  # by seed
     for row in rows:
         for failure in row["failures"]:
             faults = sum(planned for planned, *_ in row.get("faults", {}).values())
             cost = failure.get("time_us", math.inf), faults, row["seed"]
-            costs.setdefault(current_kind(failure["kind"]), {}).setdefault(row["seed"], cost)
-    kinds = sorted(costs, key=lambda kind: (-len(costs[kind]), kind))
+            kind = current_kind(failure["kind"])
+            costs.setdefault(kind, {}).setdefault(row["seed"], cost)
+            first_kinds.setdefault(row["seed"], kind)
+    explained = first_kinds[min(first_kinds)] if first_kinds else None
+    kinds = sorted(costs, key=lambda kind: (kind != explained, -len(costs[kind]), kind))
     return {kind: [seed for *_, seed in sorted(costs[kind].values())] for kind in kinds}

@@ -11,7 +11,7 @@ property of the same check. With a seeded bug, the correct protocol must also pa
 * Remove the faults that had no effect, and end the run soon after the failure.
 * If more than ten faults remain, move those shortly before the violation to the start of the run.
 * Remove faults, then operations, by delta debugging (Zeller and Hildebrandt, IEEE TSE 28(2), 2002).
-* Remove nodes, and merge faults of one kind.
+* Remove nodes and idle clients, and merge faults of one kind.
 * Remove ``random_ties``, service times, disk and clock settings, loss and jitter.
 * Replace random loss with faults that drop particular messages, and roles with named nodes.
 * Make faults shorter and triggers fire less often, and replace times with round numbers.
@@ -39,7 +39,7 @@ from splitbrain.search.shrinking.cluster_reductions import (
 )
 from splitbrain.search.shrinking.configuration import ConfigurationShrinker
 from splitbrain.search.shrinking.message_losses import with_explicit_losses
-from splitbrain.search.shrinking.workload import expand_workload
+from splitbrain.search.shrinking.workload import expand_workload, with_lowest_client_numbers
 from splitbrain.sim.explore.shrink import ddmin, minimize_integer
 from splitbrain.sim.faults.faults import Fault
 from splitbrain.sim.faults.plan import Plan, serialize_plan
@@ -98,6 +98,7 @@ class Shrinker:
             self.drop_calls,
             self.drop_work,
             self.drop_nodes,
+            self.drop_clients,
             self.merge_faults,
             self.simplify_cluster,
             self.name_losses,
@@ -267,15 +268,27 @@ class Shrinker:
         if not calls:
             return False
         traffic = self.best.raw["traffic"]
-        keys = ("machine", "workload", "client", "balance", "keys")
+        keys = ("machine", "workload", "client", "balance", "keys", "pinned")
         maelstrom_keys = ("maelstrom", "timeout", "msg_ids")
         kept = {k: v for k, v in traffic.items() if k in keys + maelstrom_keys}
         if from_value(self.best.raw).kinds.callers:
-            kept |= {key: traffic[key] for key in ("pinned", "until") if key in traffic}
+            if "until" in traffic:
+                kept["until"] = traffic["until"]
         else:
             kept = {"clients": max(int(call["client"][1:]) for call in calls), **kept}
         scripted = {**kept, "calls": calls}
         return self.try_changes(len(calls) < 4, traffic=scripted, **changes)
+
+    def drop_clients(self) -> None:
+        """Renumber the clients that have calls left, so that the idle ones before them can go."""
+        traffic = self.best.raw.get("traffic")
+        if not isinstance(traffic, Mapping) or not traffic.get("calls"):
+            return
+        kinds = from_value(self.best.raw).kinds
+        if not kinds.callers:
+            # A pinned client's number selects its server.
+            period = len(kinds.servers) if traffic.get("pinned") else 1
+            self._try_calls(with_lowest_client_numbers(traffic["calls"], period))
 
     def drop_work(self) -> None:
         """Expand the workload into single operations, then remove as many as possible."""

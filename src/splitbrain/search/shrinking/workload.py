@@ -1,4 +1,4 @@
-"""Expand a workload into one entry per operation, so that shrinking can remove each separately."""
+"""Rewrite a workload or a script, so that shrinking can remove each operation and each client."""
 
 from __future__ import annotations
 
@@ -29,6 +29,15 @@ def expand_workload(
     if [at_us for at_us, _ in calls] == [at_us for at_us, _ in made]:
         return [{**call, "node": node} for (_, call), (_, node) in zip(calls, made, strict=True)]
     return [call for _, call in calls]
+
+
+def with_lowest_client_numbers(calls: Sequence[Mapping[str, Any]], period: int) -> list[Raw]:
+    """Give the clients of scripted calls the lowest numbers that are equal modulo ``period``."""
+    names: dict[str, str] = {}
+    for number in sorted({int(call["client"][1:]) for call in calls}):
+        lower = (f"c{one}" for one in range((number - 1) % period + 1, number + 1, period))
+        names[f"c{number}"] = next(name for name in lower if name not in names.values())
+    return [{**call, "client": names[call["client"]]} for call in calls]
 
 
 def _calls(line: Mapping[str, Any]) -> Iterator[tuple[int, Raw]]:
