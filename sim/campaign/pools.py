@@ -133,6 +133,11 @@ class ProcessPool:
         self._others = multiprocessing.active_children()  # not ours, so `close` spares them
         self._executor: ProcessPoolExecutor | None = None
 
+    def fork_now(self) -> None:
+        """Start the workers if they can be forked, which the user's code will soon rule out."""
+        if _is_safe_to_fork():
+            self.submit(int, ())  # an executor that forks starts all its workers for its first job
+
     def submit(self, job: Job, keys: Sequence[int]) -> ChunkFuture:
         """Submit a batch of keys to the workers, restarting the process pool if it is broken."""
         for _ in range(_TRIES):

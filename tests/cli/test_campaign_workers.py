@@ -47,6 +47,32 @@ def test_the_simulator_is_imported_once_unless_the_command_has_loaded_user_code(
     assert "Warning:" not in errors
 
 
+READS_A_FILE = """
+from pathlib import Path
+
+from splitbrain.protocols.dissemination.rumor import RumorMongering
+
+Path(__file__).with_name("settings.txt").read_text()
+
+class Own(RumorMongering): pass
+"""
+
+
+def test_workers_are_forked_before_a_class_is_loaded_and_import_it_from_its_folder(
+    tmp_path: Path,
+) -> None:
+    (tmp_path / "own.py").write_text(READS_A_FILE)
+    (tmp_path / "settings.txt").write_text("")
+    words = ["fuzz", "own:Own", "--num-seeds", "1", "--workers", "2", "--out", "out"]
+    done = subprocess.run(
+        [sys.executable, "-P", "-X", "importtime", "-m", "splitbrain", *words],
+        cwd=tmp_path, capture_output=True, text=True, check=False,
+    )  # fmt: skip
+    assert "HOLDS" in done.stdout
+    assert done.stderr.count(" splitbrain.sim.campaign.pools\n") == 1
+    assert "settings.txt" in (tmp_path / "out/inputs.json").read_text()
+
+
 @pytest.mark.parametrize("scenario", [SCRIPT, OWN_PROTOCOL], ids=["forked", "spawned"])
 def test_a_campaign_survives_a_killed_worker_and_ctrl_c(tmp_path: Path, scenario: str) -> None:
     rows = tmp_path / "out/seeds.jsonl"

@@ -5,11 +5,15 @@ from __future__ import annotations
 import json
 from pathlib import Path
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 
-from splitbrain._api.fix_verification import FixResult
+import splitbrain as sb
+from splitbrain._api.fix_verification import FixResult, FixTrial
 from splitbrain.cli.fixed import _lines
+from splitbrain.search.campaign.campaign import Stop
+from splitbrain.sim.campaign.pools import InlinePool
 from tests.cli.conftest import Splitbrain
 
 pytestmark = pytest.mark.moderate
@@ -51,6 +55,22 @@ def test_fixed_fails_before_the_fix_and_passes_after(
     assert result["now"]["seeds"] == result["now"]["needed"]
     again = json.loads(splitbrain("fixed", folder, "--workers", 1, "--json").stdout)
     assert again["now"] == result["now"]  # no seeds are added
+
+
+def test_seeds_that_replace_inconclusive_ones_get_the_same_workers(
+    splitbrain, tmp_path, monkeypatch
+):
+    (tmp_path / "half.yaml").write_text(SCENARIO.replace("LOSS", "70%"))
+    sb.campaign("half.yaml", seeds=20, stop_after=1, out="found")
+    pool = Mock(wraps=InlinePool(), slots=1, max_chunk_size=1)
+    monkeypatch.setattr("splitbrain.cli.fixed.pool_of", lambda on, workers: pool)
+
+    def run_in_two_rounds(trial, folder, seeds, run_seeds, time_s):
+        return run_seeds(seeds[:1], Stop()) and run_seeds(seeds[1:2], Stop())
+
+    monkeypatch.setattr(FixTrial, "run", run_in_two_rounds)
+    splitbrain("fixed", "found")
+    assert [call[0] for call in pool.method_calls] == ["submit", "submit", "close"]
 
 
 @pytest.mark.slow

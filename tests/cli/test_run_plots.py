@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 from importlib.util import find_spec
 from multiprocessing import active_children
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
@@ -130,9 +131,16 @@ class TestBackgroundPlots:
             painter.submit(figures._plots_of(run))
             assert painter.figures() == figures.figures_of(run, remarks=False) != {}
 
-    def test_no_painter_starts_early_if_a_plot_is_unlikely(self, run: RunResult) -> None:
-        with figures.early_painter(replace(run.scenario, metrics=("operations",))) as painter:
+    def test_no_painter_starts_early_if_a_plot_is_unlikely(self) -> None:
+        scenario = replace(load_scenario("two-generals"), metrics=("operations",))
+        with figures.early_painter(scenario) as painter:
             assert painter is None
+
+    @pytest.mark.parametrize("name", ["heartbeat", "phi-accrual", "gossip", "raft", "2pc"])
+    def test_a_painter_starts_early_for_a_core_protocol(self, name: str, monkeypatch) -> None:
+        monkeypatch.setattr(figures, "_new_painter", Mock)
+        with figures.early_painter(replace(load_scenario(name), metrics=())) as painter:
+            assert painter is not None
 
     @pytest.mark.slow
     def test_a_run_that_cannot_be_pickled_is_plotted_in_process(self, run: RunResult) -> None:

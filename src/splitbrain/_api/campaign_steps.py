@@ -85,11 +85,17 @@ def worker_pool(
 
 
 def run_on_pool(
-    plan: Campaign, seeds: Sequence[int], folder: Folder, pool: pools.Pool, **options: Any
+    plan: Campaign,
+    seeds: Sequence[int],
+    folder: Folder,
+    pool: pools.Pool,
+    *,
+    keeps_pool: bool = False,
+    **options: Any,
 ) -> bool:
     """Run the seeds on the worker pool, store their results in ``folder`` and close the pool.
 
-    Return whether all seeds were completed.
+    Return whether all seeds were completed. With ``keeps_pool``, only an exception closes the pool.
     """
     ended = False
     try:
@@ -97,5 +103,6 @@ def run_on_pool(
             complete = run_campaign(plan, seeds, folder, pool, **options)
         ended = True
     finally:
-        pool.close(kill=not ended)
+        if not (ended and keeps_pool):
+            pool.close(kill=not ended)
     return complete

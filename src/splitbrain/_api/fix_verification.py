@@ -9,7 +9,7 @@ folder.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import ExitStack, chdir, contextmanager
+from contextlib import ExitStack, chdir, closing, contextmanager
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from time import monotonic
@@ -211,12 +211,19 @@ def fixed(
         folder, seeds = trial.open(path)
 
         def run(some: Sequence[int], stop: Stop) -> bool:
-            pool = pool_for(trial.plan.scenario, workers)
             return run_on_pool(
-                trial.plan, some, folder, pool, stop=stop, resumable=out is not None, defers=False
+                trial.plan,
+                some,
+                folder,
+                pool,
+                stop=stop,
+                resumable=out is not None,
+                defers=False,
+                keeps_pool=True,
             )
 
-        trial.run(folder, seeds, run, time_s)
+        with closing(pool_for(trial.plan.scenario, workers)) as pool:
+            trial.run(folder, seeds, run, time_s)
         return trial.finish(folder)
 
 

@@ -28,6 +28,7 @@ from splitbrain.cli.seed_runner import (
     run_seeds,
     seed_time_option,
     sigterm_as_interrupt,
+    workers_before_class,
     workers_option,
 )
 
@@ -166,6 +167,7 @@ def command(
     if new is not None and (option := given_seed_option(ctx)):
         ctx.fail(f"--new chooses the seeds; leave out {option}")
     ctx.with_resource(sigterm_as_interrupt())
+    forked = ctx.with_resource(workers_before_class(scenario, on, workers))
     campaign = plan_campaign(scenario, changes, metrics=not no_metrics, seed_s=seed_us / 1e6)
     has_limit = given_seed_option(ctx) or new or time_s or until_failure or stop_after
     if not has_limit and has_traced_commands(campaign.scenario.raw):
@@ -176,7 +178,7 @@ def command(
         if notice := fixed_faults_notice(scenario, campaign.scenario):
             note(notice)
         note_implied_size(campaign.scenario)
-    pool = pool_of(on, workers)
+    pool = forked or pool_of(on, workers)
     is_silent = quiet or as_json
     try:
         path = ctx.with_resource(claim_folder(campaign, out, resume=resume or new is not None))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
+from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -117,12 +118,20 @@ def command(
         note(f"reusing the results in {path}; if an installed library changed, use a new --out")
 
     def run(some: Sequence[int], stop: Stop) -> bool:
-        pool = pool_of(None, workers)
         return run_seeds(
-            plan, some, folder, pool, stop=stop, quiet=quiet, advises=False, defers=False
+            plan,
+            some,
+            folder,
+            pool,
+            stop=stop,
+            quiet=quiet,
+            advises=False,
+            defers=False,
+            keeps_pool=True,
         )
 
-    ended = trial.run(folder, seeds, run, time_s)
+    with closing(pool_of(None, workers)) as pool:
+        ended = trial.run(folder, seeds, run, time_s)
     result = trial.finish(folder)
     data = {
         "schema": SCHEMA,

@@ -21,6 +21,7 @@ from typing import TYPE_CHECKING
 from splitbrain._api.argument_validation import worker_count
 from splitbrain._runtime.extras import how_to_install
 from splitbrain.cli.common import note
+from splitbrain.scenarios.process.class_under_test import under_test
 
 if TYPE_CHECKING:
     from multiprocessing.connection import Connection
@@ -38,6 +39,7 @@ _PLOTTED_METRICS = frozenset(
     {"elections", "gossip", "in-doubt", "qos", "qos-over-seeds", "qos-pairs"}
 )
 """Metrics computed from the same observations as a default plot, which they therefore predict."""
+_PLOTTED_PROTOCOLS = frozenset({"heartbeat", "phi-accrual", "raft", "rumor", "two-phase-commit"})
 
 
 def _plots_of(run: RunResult) -> StoredPlots:
@@ -157,7 +159,9 @@ class Painter:
 @contextmanager
 def early_painter(scenario: Scenario) -> Iterator[Painter | None]:
     """Start a `Painter` if a plot is likely, so that matplotlib loads during the simulation."""
-    if _PLOTTED_METRICS.isdisjoint(scenario.metrics) or (painter := _new_painter()) is None:
+    families = {under_test(cls).family for cls in scenario.kinds.classes}
+    is_likely = families & _PLOTTED_PROTOCOLS or not _PLOTTED_METRICS.isdisjoint(scenario.metrics)
+    if not is_likely or (painter := _new_painter()) is None:
         yield None
         return
     with closing(painter):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import signal
 import threading
 from collections.abc import Callable, Iterator, Sequence
@@ -11,6 +12,8 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from splitbrain._runtime.fast_exit import is_command_without_foreign_code
+from splitbrain._runtime.import_path import extend_import_path
 from splitbrain._runtime.text import pluralize
 from splitbrain.cli.closed_terminal import raise_if_pipe_is_closed
 from splitbrain.cli.common import duration, note
@@ -43,6 +46,29 @@ def pool_of(on: str | None, workers: int) -> Pool:
     from splitbrain._api.campaign_steps import worker_pool
 
     return worker_pool(workers or "auto", on, note)
+
+
+@contextmanager
+def workers_before_class(scenario: str, on: str | None, workers: int) -> Iterator[Pool | None]:
+    """Yield a pool that has been forked, if ``scenario`` names a class that is yet to be imported.
+
+    Afterwards the workers would have to be spawned, and each would import splitbrain again.
+    """
+    from splitbrain._api.argument_validation import worker_count
+    from splitbrain.scenarios.loader import is_class_name
+    from splitbrain.sim.campaign.pools import ProcessPool
+
+    may_fork = on is None and is_command_without_foreign_code("greenlet")
+    if not (may_fork and is_class_name(scenario)):
+        yield None
+        return
+    extend_import_path([os.getcwd()])  # as loading the class will do, too late for the workers
+    pool = ProcessPool(worker_count(workers or "auto"))
+    try:
+        pool.fork_now()
+        yield pool
+    finally:
+        pool.close(kill=True)  # the campaign has closed it, unless it did not start
 
 
 def run_seeds(
