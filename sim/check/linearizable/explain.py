@@ -24,6 +24,7 @@ from splitbrain.sim.check.linearizable.search_input import (
     sorted_call_return_events,
 )
 from splitbrain.sim.check.linearizable.strict_booleans import to_plain_value
+from splitbrain.sim.check.linearizable.unique_write_registers import Zones, can_use_zone_check
 from splitbrain.sim.history.operations import Operation, stable_repr
 
 _MAX_CANDIDATE_RESULTS = 8  # alternative results to test
@@ -152,11 +153,16 @@ def explain_violation(
         state=to_plain_value(state),
         possible=tuple(map(to_plain_value, possible)),
         complete=complete,
-        certain=question.answer is False,
+        certain=question.answer is False or (steps > 0 and _zones_refute(tasks, model, at)),
         concurrent=tuple(concurrent),
         returned=at,
         count=len(past.returns),
     )
+
+
+def _zones_refute(tasks: Sequence[Task], model: Model, at: int) -> bool:
+    """Return whether the zone test, which needs no search, rejects the history through ``at``."""
+    return can_use_zone_check(tasks, model) and not Zones(tasks, model, at + 1).linearizable
 
 
 class _HistoryPrefixes:

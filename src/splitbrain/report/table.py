@@ -11,6 +11,8 @@ import click
 
 from splitbrain.report.sanitize import safe, styled
 
+WIDTH = 100
+"""The width of the short reports."""
 _RED, _GREEN, _YELLOW, _BOLD = 31, 32, 33, 1
 _COLOURS = {"ok": _GREEN, "violated": _RED, "unknown": _YELLOW, "unused": _YELLOW}
 

@@ -132,7 +132,8 @@ class ScenarioRunner:
             lines.append(f"{TOO_MANY}: {', '.join(map(str, self.vacuous))}")
         if run.scenario.drawn:
             lines.append(f"drawn:   {format_settings(run.scenario.drawn)}")
-        if run.scenario.environment:
+        is_explained = is_reported() and failures(run)  # an explanation names the environment
+        if run.scenario.environment and not is_explained:
             lines.append(describe_environment(run.scenario.environment))
         if is_reported():
             if failures(run):

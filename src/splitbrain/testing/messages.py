@@ -15,6 +15,7 @@ from splitbrain.report.sanitize import one_line, printable
 from splitbrain.scenarios import releases
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.runs.broken_rules import broken_rule_remarks
+from splitbrain.scenarios.reading.environments import describe_environment
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.unchecked_logs import unchecked_log_notes
 from splitbrain.search.campaign.caveat_fields import caveat_fields
@@ -64,7 +65,14 @@ def explained_violation(run: RunResult) -> str:
     if isinstance(explanation, Explanation) and explanation.happened not in violation.why:
         headline = explanation.happened
     headline = _without_kind(headline, violation)
-    return f"{one_line(f'{kind}: {headline}')}\n\n{explanation_text(explanation)}"
+    return f"{one_line(f'{kind}: {headline}')}\n\n{_text_of_run(run, explanation)}"
+
+
+def _text_of_run(run: RunResult, explanation: Explanation | str) -> str:
+    """Format a run's explanation, with the environment that its seed drew."""
+    text = explanation_text(explanation)
+    environment = run.scenario.environment
+    return f"{text}\n{describe_environment(environment)}" if environment else text
 
 
 def explained_failure(kind: str, which: str, explanation: Explanation) -> str:
@@ -91,7 +99,7 @@ def explained_error(run: RunResult) -> BaseException:
     """Return the exception that ended a run, with the explanation as a note."""
     assert run.error is not None
     if is_reported():
-        run.error.add_note(f"\n{explanation_text(_explain(run))}")
+        run.error.add_note(f"\n{_text_of_run(run, _explain(run))}")
     return run.error
 
 

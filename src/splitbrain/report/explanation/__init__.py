@@ -28,7 +28,7 @@ from splitbrain.report.explanation.departures.search import Finding, find_depart
 from splitbrain.report.explanation.departures.wording import describe_departure
 from splitbrain.report.explanation.exceptions import events_with_failed_step, with_exception
 from splitbrain.report.explanation.locations import program_steps, with_locations
-from splitbrain.report.explanation.model import Explanation
+from splitbrain.report.explanation.model import Explanation, with_diagnoses
 from splitbrain.report.explanation.needed_faults import try_without_faults
 from splitbrain.report.explanation.payloads import add_printable_parts
 from splitbrain.report.explanation.same_failure import Failure
@@ -37,6 +37,8 @@ from splitbrain.report.explanation.start_races import describe_start_race
 from splitbrain.report.explanation.state import offending_state, replay_steps
 from splitbrain.report.explanation.steps import StepWriter, without_repeated_drops
 from splitbrain.report.explanation.stopped_timers import describe_stopped_timers
+from splitbrain.report.explanation.story_steps import with_gists
+from splitbrain.report.explanation.story_timeline import with_timeline
 from splitbrain.report.explanation.threads import with_threads
 from splitbrain.report.explanation.witness import Witness, stored_witness, witness_of
 from splitbrain.report.trace_index import LazyEvents
@@ -123,16 +125,23 @@ def _explain_failure(
         partial(_explain_recorded, explained_run, kind, rerun, try_faults),
         partial_result=_verdict_only(run, kind, violation),
     )
-    notes = list(explanation.notes)
     if recorded is None:
-        notes = [_NOT_REPEATED if note == _NO_TRACE else note for note in notes]
+        explanation = msgspec.structs.replace(
+            explanation,
+            notes=_as_not_repeated(explanation.notes),
+            diagnoses=_as_not_repeated(explanation.diagnoses or ()),
+        )
     if run.on == "simulator":
         refusals = run.cluster.get_or_create_shared_state(Refusals)
         if refused := refusals.describe(explanation.time_us):
-            notes.append(refused)
+            explanation = with_diagnoses(explanation, refused)
         if former_names := describe_former_names(one.process for one in run.cluster.nodes.values()):
-            notes.append(former_names)
-    return msgspec.structs.replace(explanation, notes=tuple(notes))
+            explanation = with_diagnoses(explanation, former_names)
+    return explanation
+
+
+def _as_not_repeated(notes: Iterable[str]) -> tuple[str, ...]:
+    return tuple(_NOT_REPEATED if note == _NO_TRACE else note for note in notes)
 
 
 def explained_program_steps(run: RunResult, kind: str) -> list[int]:
@@ -162,11 +171,11 @@ def _explain_recorded(run: RunResult, kind: str, rerun: bool, try_faults: bool) 
     if rerun:
         witness = _with_experiments(witness, run, try_faults)
     if amnesia := describe_amnesia(run, witness):
-        witness = replace(witness, notes=(*witness.notes, amnesia))
+        witness = replace(witness, diagnoses=(*witness.diagnoses, amnesia))
     if rerun:
         run_variant = partial(_rerun, run, kind, trace=False)
         if defaults := describe_changed_defaults(run, witness, run_variant):
-            witness = replace(witness, notes=(*witness.notes, defaults))
+            witness = replace(witness, diagnoses=(*witness.diagnoses, defaults))
     finding = None
     if rerun and try_faults and events and subclasses_in(run):
         finding = _quietly(run, kind, partial(find_departure, run, witness, events))
@@ -193,7 +202,7 @@ def _with_experiments(witness: Witness, run: RunResult, try_faults: bool) -> Wit
     # reuses what the check `recovers` found in this run.
     repeat = partial(_rerun, run, kind, replace(run.scenario), trace=False)
     if race := describe_start_race(run, kind, repeat):
-        witness = replace(witness, notes=(race, *witness.notes))
+        witness = replace(witness, diagnoses=(race, *witness.diagnoses))
         if run.error is not None:
             run.error.is_start_race = True
     if try_faults and kind != HUNG:
@@ -220,7 +229,7 @@ def _or_else(compute: Callable[[], Explanation], partial_result: Explanation) ->
     except Exception as error:
         why = f"This explanation is incomplete because of {error!r}; please report that"
         warn_user(why, RuntimeWarning)
-        return msgspec.structs.replace(partial_result, notes=(*partial_result.notes, why))
+        return with_diagnoses(partial_result, why)
 
 
 def explain_stored(
@@ -311,10 +320,13 @@ def explain_witness(
         time_us=witness.time_us,
         nodes=witness.nodes,
         operations=witness.operations,
-        notes=witness.notes,
+        notes=(*witness.diagnoses, *witness.notes),
+        diagnoses=witness.diagnoses,
+        is_missed_deadline=witness.liveness,
     )
     if not events:
-        return msgspec.structs.replace(explanation, notes=(*witness.notes, _NO_TRACE))
+        explanation = with_diagnoses(explanation, _NO_TRACE)
+        return _or_else(partial(with_timeline, explanation, witness, events, ()), explanation)
     with_steps = partial(_with_steps, explanation, witness, events, initial_states, finding)
     return _or_else(with_steps, explanation)
 
@@ -339,35 +351,42 @@ def _with_steps(
         of_feature = steps_of_feature(candidates, departure.event, feature.fields, feature.events)
     chosen = select_steps(candidates, chain, departure.event if departure else None, of_feature)
     changes, state = replay_steps(candidates, chosen, initial_states)
-    faults, unlisted_count = _describe_faults(candidates, chosen)
+    faults, blamed, unlisted_count = _describe_faults(candidates, chosen)
     writer = StepWriter(candidates, chain, changes)
     steps = without_repeated_drops(writer.step(event_id) for event_id in chosen)
+    steps = with_gists(steps, writer, candidates, chain, departure)
 
     stopped_timers = () if departure else describe_stopped_timers(candidates, initial_states)
-    notes = [*stopped_timers, *explanation.notes]
+    explanation = with_diagnoses(explanation, *stopped_timers, first=True)
+    details = []
     changed = (change for event_id in chosen for change in changes[event_id])
     if shortened := dict.fromkeys(change.shortened for change in changed if change.shortened):
         names = join_first([*shortened], _MAX_SHORTENED)
-        notes.append(f"Only the last {MAX_ITEMS} items of {names} were recorded, not earlier ones")
+        details.append(
+            f"Only the last {MAX_ITEMS} items of {names} were recorded, not earlier ones"
+        )
     if candidates.backlog:
-        notes.append(candidates.backlog.note)
+        explanation = with_diagnoses(explanation, candidates.backlog.note)
     if note := _note_on_unlisted_faults(candidates, chosen, faults, unlisted_count):
-        notes.append(note)
-    return msgspec.structs.replace(
+        if witness.trials.needless:  # it tells the reader that the story leaves faults out
+            explanation = with_diagnoses(explanation, note)
+        else:
+            details.append(note)
+    explanation = msgspec.structs.replace(
         explanation,
         happened=explanation.happened + _link_loss(candidates, chain),
         steps=steps,
         faults=tuple(faults),
         state=offending_state(candidates, state),
-        notes=tuple(notes),
+        notes=(*explanation.notes, *details),
         needless_faults=len(witness.trials.needless),
-        is_missed_deadline=witness.liveness,
         departure=departure,
     )
+    return _or_else(partial(with_timeline, explanation, witness, events, blamed), explanation)
 
 
-def _describe_faults(candidates: Candidates, chosen: list[int]) -> tuple[list[str], int]:
-    """Describe the faults that matter, and count those whose part is not known.
+def _describe_faults(candidates: Candidates, chosen: list[int]) -> tuple[list[str], set[int], int]:
+    """Return the faults that matter, as text and by index, and count those whose part is unknown.
 
     Where no rerun has decided it, a fault is taken to matter if it affected one of the steps.
     """
@@ -382,6 +401,7 @@ def _describe_faults(candidates: Candidates, chosen: list[int]) -> tuple[list[st
 
     # `fault["fault"]` is the index in the plan of the fault that an event begins.
     described = list(candidates.witness.clocks)
+    blamed = set()
     unlisted_count = 0
     step_times_us = {events[event_id]["t"] for event_id in chosen}
     for fault in faults.began:
@@ -389,6 +409,7 @@ def _describe_faults(candidates: Candidates, chosen: list[int]) -> tuple[list[st
             continue
         if fault["fault"] in trials.needed or fault in behind_steps:
             described.append(faults.describe(fault))
+            blamed.add(fault["fault"])
         elif faults.end_of(fault) in step_times_us:
             continue  # a step in which a node resumes or restarts shows its fault, without blame
         elif not trials.is_complete and faults.has_found_target(fault):
@@ -396,7 +417,7 @@ def _describe_faults(candidates: Candidates, chosen: list[int]) -> tuple[list[st
     # A fault that never began can be needed too, as by a user's check that reads the plan.
     began = {fault["fault"] for fault in faults.began}
     described += [text for index, text in sorted(trials.needed.items()) if index not in began]
-    return described, unlisted_count
+    return described, blamed, unlisted_count
 
 
 def _link_loss(candidates: Candidates, chain: Chain) -> str:

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from splitbrain.report.diagnosis.majorities import blocks_messages
 from splitbrain.report.diagnosis.violations import explain_refusals, find_causes
 from splitbrain.report.explanation.faults import FaultIndex
+from splitbrain.report.explanation.model import with_diagnoses
 from splitbrain.scenarios.checks.violation_kinds import failures
 
 if TYPE_CHECKING:
@@ -59,7 +60,7 @@ def with_causes(
     is_in_code = departure is not None and (departure.is_cause or bool(departure.feature))
     if not is_in_code and not any(cause.is_circumstantial for cause in causes):
         note = f"Cause: {note}"
-    return replace(explanation, causes=tuple(causes), notes=(note, *explanation.notes))
+    return with_diagnoses(replace(explanation, causes=tuple(causes)), note, first=True)
 
 
 def _with_last_refusal(explanation: Explanation, run: RunResult, events: LazyEvents) -> Explanation:
@@ -68,7 +69,11 @@ def _with_last_refusal(explanation: Explanation, run: RunResult, events: LazyEve
         return replace(explanation, causes=())
     # A refusal among the steps has a cause, but that need not be the violation's cause.
     cause = replace(refusals[-1], is_circumstantial=True)
-    return replace(explanation, causes=(cause,), notes=(cause.text, *explanation.notes))
+    explanation = replace(explanation, causes=(cause,))
+    is_in_story = any(step.event == cause.event and not step.is_aside for step in explanation.steps)
+    if is_in_story or explanation.is_missed_deadline:
+        return with_diagnoses(explanation, cause.text, first=True)
+    return replace(explanation, notes=(cause.text, *explanation.notes))
 
 
 def _rests_on_any(

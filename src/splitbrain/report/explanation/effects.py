@@ -6,7 +6,7 @@ Of a step's output, a line that reports an error is shown before any other.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from typing import Any
 
 from msgspec.structs import replace
@@ -22,6 +22,7 @@ from splitbrain.report.explanation.values import (
     ABSENT,
     FILE_OPERATIONS,
     INCIDENTAL,
+    Detail,
     Phrase,
     concerns,
 )
@@ -33,6 +34,8 @@ _CHANGES_WIDTH = 70
 _SHORT_LIST_WIDTH = 28
 _MAX_CHANGES_PER_PATH = 2
 _MAX_REMOVAL_PATHS = 3
+_MAX_GIST_CHANGES = 3
+_ERROR_WIDTH = 400
 _PAST_END = 1000  # a crash inside the last step is recorded after the drops of that step
 
 _TraceEffect = dict[str, Any]
@@ -147,6 +150,51 @@ class EffectWriter:
         previous = self._candidates.facts(max(0, self._step.id - 1))
         if is_shutdown(previous.event):
             yield from self._list_damaged_files(previous.observed)
+
+    def changes_of(self, fields: Collection[str], detail: Detail = "flat") -> list[str]:
+        """Describe the first change of each of some fields, or what a crash erased of them."""
+        is_crash = self._event["kind"] == "crash"
+        first_by_path: dict[str, Change] = {}
+        # What a step wrote to a field says more than what it removed from it.
+        for change in sorted(self._shown_changes(), key=lambda change: change.is_removal):
+            if root_field(change.path) in fields and (_is_loss(change) or not is_crash):
+                first_by_path.setdefault(change.path, change)
+        shown = list(first_by_path.values())[:_MAX_GIST_CHANGES]
+        return [self._in_brief(change, detail) for change in shown]
+
+    def main_changes(self, detail: Detail = "flat") -> list[str]:
+        """Describe the most relevant durable change, volatile change and removal, in that order.
+
+        Among equals, the change of one of the violation's keys wins.
+        """
+        subject_cells = self._candidates.subject_cells(self._step)
+        changes = sorted(
+            self._shown_changes(),
+            key=lambda change: (-self._relevance(change), change.cell not in subject_cells),
+        )
+        updates = [change for change in changes if not change.is_removal]
+        groups = (
+            [change for change in updates if change.is_durable],
+            [change for change in updates if not change.is_durable],
+            [change for change in changes if change.is_removal],
+        )
+        return [self._in_brief(group[0], detail) for group in groups if group]
+
+    def _in_brief(self, change: Change, detail: Detail = "flat") -> str:
+        is_crash = self._event["kind"] == "crash"
+        if change.is_removal and not is_crash:
+            return describe_removal(change, self._line.format_value)
+        text: str = getattr(self._format_change(change, lost=is_crash), detail)
+        return f"loses {text}" if is_crash else text
+
+    def removals_from(self, fields: Collection[str]) -> list[str]:
+        """Describe the first removal from ``fields``, or without any, of the violation's key."""
+        subject_cells = [] if fields else self._candidates.subject_cells(self._step)
+        for change in self._shown_changes():
+            is_wanted = root_field(change.path) in fields or change.cell in subject_cells
+            if change.is_removal and is_wanted and self._event["kind"] != "crash":
+                return [self._in_brief(change)]
+        return []
 
     def list_changes(
         self, changes: list[Change], lost: bool = False, room: int = _CHANGES_WIDTH
@@ -306,7 +354,11 @@ class EffectWriter:
         subject = self._candidates.subject
         log_line = max(step.errors or step.logged, key=lambda seen: concerns(seen, subject))
         more = f" and {len(step.logged) - 1} more" if len(step.logged) > 1 else ""
-        return Effect("text", (f"logs {self._line.format_payload(log_line).full}{more}",))
+        if step.errors:  # an error often ends with its reason
+            text = self._line.format_value(log_line, _ERROR_WIDTH)
+        else:
+            text = self._line.format_payload(log_line)
+        return Effect("text", (f"logs {text.full}{more}",))
 
     def _list_sends(self, sends: list[Item], effects: list[_TraceEffect]) -> Effect:
         """List the messages that lead to the violation, or else the most relevant ones."""

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from splitbrain._runtime.error_attribution import RunError, RunHung
 from splitbrain.report.explanation.locations import error_frames, raising_line
-from splitbrain.report.explanation.model import Effect, Explanation, Step
+from splitbrain.report.explanation.model import Effect, Explanation, Step, with_diagnoses
 from splitbrain.report.sanitize import one_line
 from splitbrain.report.trace_index import LazyEvents
 from splitbrain.sim.cluster.recorder import encode_json
@@ -45,15 +45,14 @@ def with_exception(explanation: Explanation, run: RunResult) -> Explanation:
     recorder = run.cluster.recorder
     if steps and recorder and recorder.failed_step and recorder.failed_step.id == steps[-1].event:
         steps[-1] = _as_failed_step(steps[-1], run, error)
-    notes = explanation.notes
     if output := _last_output(run, error):
         lines = (one_line(f"{error.node} {strip_ansi_colours(line)}") for line in output)
-        notes = (*notes, "\n  ".join(["Last output:", *lines]))
+        explanation = with_diagnoses(explanation, "\n  ".join(["Last output:", *lines]))
     if isinstance(error, ProgramError):
         explanation = replace(
             explanation, property="every node keeps running and follows the protocol"
         )
-    return replace(explanation, steps=tuple(steps), frames=error_frames(run), notes=notes)
+    return replace(explanation, steps=tuple(steps), frames=error_frames(run))
 
 
 def _as_failed_step(step: Step, run: RunResult, error: RunError) -> Step:
@@ -72,6 +71,8 @@ def _as_failed_step(step: Step, run: RunResult, error: RunError) -> Step:
         witness=True,
         effects=(effect,),
         short_effects=(Effect("outcome", (effect,)),),
+        gist=(effect,),
+        is_aside=False,
     )
 
 

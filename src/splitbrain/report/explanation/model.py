@@ -12,10 +12,12 @@ from typing import Any, Literal
 
 import msgspec
 from msgspec import Struct
+from msgspec.structs import replace
 
 from splitbrain._runtime.text import join_with_or
 from splitbrain.report.diagnosis.model import Cause
 from splitbrain.report.number_format import NOTHING, format_timestamp
+from splitbrain.report.run_timeline.model import Entry
 from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import columns
 from splitbrain.sim.cluster.recorder import encode_json
@@ -66,10 +68,10 @@ class WitnessOperation(Struct, frozen=True, kw_only=True):
 
 
 class Effect(Struct, frozen=True):
-    """One effect of a step, in several lengths, among which the short form chooses.
+    """One effect of a step, in several lengths.
 
     Attributes:
-        kind: What it is about, which decides how much room it gets.
+        kind: What it is about.
         forms: Its wordings, from the shortest to the full text.
         essential: Whether it is a link in the chain that leads to the violation.
     """
@@ -79,6 +81,13 @@ class Effect(Struct, frozen=True):
     ]
     forms: tuple[str, ...]
     essential: bool = False
+
+    @property
+    def flat(self) -> str:
+        """The shortest form in which objects have their numbers and flags."""
+        if self.kind in ("sends", "list"):
+            return self.forms[2]
+        return self.forms[1] if self.kind in ("state", "emits", "waiting") else self.forms[0]
 
 
 class Step(Struct, frozen=True, kw_only=True):
@@ -104,6 +113,10 @@ class Step(Struct, frozen=True, kw_only=True):
         action_parts: For an action that has a label, its words before the label, between the label
             and the sender, and after the sender. Empty if release 0.6 or an earlier one stored it.
         main: The field, or the index among the event's effects, that matters most in this step.
+        gist: The effects that concern the violation, which the short form shows. None if release
+            1.1 or an earlier one stored it.
+        gist_label: The form of the label that the short form shows, if it is not the flat one.
+        is_aside: Whether only the long form shows this step.
     """
 
     event: int
@@ -121,6 +134,9 @@ class Step(Struct, frozen=True, kw_only=True):
     short_effects: tuple[Effect, ...] = ()
     action_parts: tuple[str, ...] = ()
     main: str | int | None = None
+    gist: tuple[str, ...] | None = None
+    gist_label: str = ""
+    is_aside: bool = False
 
     @property
     def text(self) -> str:
@@ -165,12 +181,16 @@ class Departure(Struct, frozen=True, kw_only=True):
     feature: tuple[str, ...] = ()
 
     @property
+    def title(self) -> str:
+        """Whether it is the cause, and in which method it is."""
+        what = "Cause" if self.is_cause else "Difference"
+        onset = ", from here on" if self.is_persistent else ""
+        return f"{what}{onset}, in {self.method}"
+
+    @property
     def heading(self) -> str:
         """Whether it is the cause, and where it is in the code."""
-        title = "Cause" if self.is_cause else "Difference"
-        onset = ", from here on" if self.is_persistent else ""
-        statement = f": {self.statement}" if self.statement else ""
-        return f"{title}{onset}, in {self.method}{statement}"
+        return f"{self.title}: {self.statement}" if self.statement else self.title
 
     def lines(self) -> list[str]:
         """Return the heading, a line for each of the two classes, and any doubt about the step."""
@@ -212,6 +232,10 @@ class Explanation(Struct, frozen=True, kw_only=True):
         causes: Who waited for whom, or why a node suspected or refused another, where the trace
             proves it. ``notes`` states them too.
         departure: For a subclass, the step at which it went wrong, if known.
+        timeline: The run's timeline up to the violation, without the needless faults. Empty if
+            release 1.1 or an earlier one stored the explanation.
+        diagnoses: Those of the ``notes`` that the short form shows, because they point to the
+            cause. None if release 1.1 or an earlier one stored it; it then shows all.
     """
 
     check: str
@@ -231,6 +255,8 @@ class Explanation(Struct, frozen=True, kw_only=True):
     needless_faults: int = 0
     is_missed_deadline: bool = False
     departure: Departure | None = None
+    timeline: tuple[Entry, ...] = ()
+    diagnoses: tuple[str, ...] | None = None
 
     def to_json(self) -> dict[str, Any]:
         """Return the explanation as a JSON-serializable dict."""
@@ -276,15 +302,14 @@ class Explanation(Struct, frozen=True, kw_only=True):
                 yield from _sentences(note)
 
     def brief_lines(self, faults: bool = True) -> Iterator[str]:
-        """Yield the short form: what happened, the operations, and one line for each step.
+        """Yield the short form: the story, what happened, and the cause.
 
-        The lines are indented and have at most 100 columns, so field values that do not fit are
-        left out. ``>`` marks the step at which the check failed, which is whole and may take
-        several lines. ``*`` marks the `departure`. The check and the property are left to the
-        caller's heading.
+        The story merges the `timeline` with the operations and the steps that matter. ``*`` marks
+        the `departure`. The lines have at most 100 columns. The property is left to the caller's
+        heading.
 
         Args:
-            faults: Whether to list the `faults` even if the failure needs all faults of its run.
+            faults: Whether to list the `faults` of an explanation that has no timeline.
         """
         from splitbrain.report.explanation.brief import brief_lines
 
@@ -304,6 +329,20 @@ class Explanation(Struct, frozen=True, kw_only=True):
         from splitbrain.sim.notebook_html import render_report
 
         return render_report([f"VIOLATED: {self.check}", *self.lines(wrap=True)])
+
+
+def has_proven_cause(explanation: Explanation) -> bool:
+    """Return whether a rerun has shown that the explanation's departure is the cause."""
+    return explanation.departure is not None and explanation.departure.is_cause
+
+
+def with_diagnoses(explanation: Explanation, *texts: str, first: bool = False) -> Explanation:
+    """Add notes that the short form shows too. Any other note is a detail."""
+    notes = explanation.notes
+    shown = notes if explanation.diagnoses is None else explanation.diagnoses
+    if first:
+        return replace(explanation, notes=(*texts, *notes), diagnoses=(*texts, *shown))
+    return replace(explanation, notes=(*notes, *texts), diagnoses=(*shown, *texts))
 
 
 def remarks_on(step: Step, explanation: Explanation) -> list[str]:

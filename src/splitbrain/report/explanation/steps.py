@@ -68,9 +68,7 @@ class StepWriter:
         changes = self._changes[event_id]
         line = LineFormatter(self._candidates.subject)
         label = self._label(event, line)
-        writer = EffectWriter(
-            self._candidates, self._chain, event, changes, self._write_counts, line
-        )
+        writer = self.effect_writer(event_id, line)
 
         action: str | _Template
         nodes = [event["node"]]
@@ -112,6 +110,17 @@ class StepWriter:
             short_effects=tuple(effects),
             action_parts=action_parts,
             main=main,
+        )
+
+    def effect_writer(self, event_id: int, line: LineFormatter | None = None) -> EffectWriter:
+        """Return the writer of an event's effects, which continues ``line`` if that is given."""
+        return EffectWriter(
+            self._candidates,
+            self._chain,
+            self._events[event_id],
+            self._changes[event_id],
+            self._write_counts,
+            line or LineFormatter(self._candidates.subject),
         )
 
     def _sent_us(self, event: Event) -> int | None:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from splitbrain.report.explanation.model import Explanation
+from splitbrain.report.explanation.model import Explanation, with_diagnoses
 from splitbrain.report.number_format import format_timestamp
 from splitbrain.report.table import columns
 from splitbrain.scenarios.rerun import thread_reports
@@ -28,9 +28,9 @@ def with_threads(explanation: Explanation, run: RunResult) -> Explanation:
     if reports is None:
         return explanation
     races = _races(reports, explanation.time_us)
-    notes = (*explanation.notes, *races, *_stacks(reports, idle=False))
+    explanation = with_diagnoses(explanation, *races, *_stacks(reports, idle=False))
     idle_threads = tuple(_stacks(reports, idle=True))
-    return replace(explanation, notes=notes, idle_threads=idle_threads)
+    return replace(explanation, idle_threads=idle_threads)
 
 
 def _races(reports: ThreadReports, until_us: int) -> Iterator[str]:

@@ -24,6 +24,7 @@ from splitbrain.report.explanation.operations import (
 from splitbrain.report.explanation.properties import describe_property, fields_read
 from splitbrain.report.explanation.set_fields import sets_of_process
 from splitbrain.report.explanation.stored_violations import StoredCheck, recover_violation
+from splitbrain.report.run_timeline.record import RunRecord, record_run
 from splitbrain.report.trace_index import LazyEvents
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.histories import operations_of
@@ -66,13 +67,16 @@ class Witness:
         keys: The keys, transactions or log indexes concerned, as they appear in the trace.
         values: The values that were lost, duplicated or disputed, as they appear in the trace.
         liveness: Whether something failed to happen, so that no event is the violation itself.
-        notes: Further sentences for the reader.
+        diagnoses: Further sentences that point to the cause.
+        notes: Further sentences that only the long form shows.
         trials: What reruns have shown about the faults that the violation needs.
         clocks: The clock errors that hold from the start, as text, if the violation needs them.
         queueing: The nodes whose steps may take time, so that their messages may queue.
         details: What the trace omits about programs.
         disk_waits: The outputs that waited for an fsync, by the id of their step.
         ignored: The deliveries that, by the check's cause, should have ended a wait and did not.
+        record: The run from which to read a timeline; None for a stored run or a state machine.
+        is_exception: Whether an exception or a hang ended the run.
     """
 
     check: str
@@ -88,6 +92,7 @@ class Witness:
     keys: tuple[Any, ...] = ()
     values: tuple[Any, ...] = ()
     liveness: bool = False
+    diagnoses: tuple[str, ...] = ()
     notes: tuple[str, ...] = ()
     trials: FaultTrials = field(default_factory=FaultTrials, compare=False)
     clocks: tuple[str, ...] = ()
@@ -95,6 +100,13 @@ class Witness:
     details: UntracedDetails = field(default_factory=UntracedDetails, compare=False)
     disk_waits: Mapping[int, DiskWait] = field(default_factory=dict, compare=False)
     ignored: tuple[int, ...] = ()
+    record: RunRecord | None = field(default=None, compare=False)
+    is_exception: bool = False
+
+    @property
+    def is_bundled(self) -> bool:
+        """Whether the run is known to have only bundled protocols."""
+        return self.record is not None and self.record.is_bundled
 
 
 def witness_of(run: RunResult, kind: str, violation: Violated, events: LazyEvents) -> Witness:
@@ -114,6 +126,8 @@ def witness_of(run: RunResult, kind: str, violation: Violated, events: LazyEvent
         sets=_set_fields(run),
         details=run.cluster.get_or_create_shared_state(UntracedDetails),
         disk_waits=run.cluster.get_or_create_shared_state(DiskWaits).by_step,
+        record=record_run(run),
+        is_exception=run.error is not None,
     )
     if run.error is not None:
         return _with_failed_step(witness, run, events)
@@ -195,11 +209,9 @@ def _describe(
     keys = _distinct(
         counterexample.keys or map(to_trace_form, shared_keys(counterexample.operations))
     )
-    notes = []
+    diagnoses = []
     if offending is None and not is_repetition(counterexample.explanation, violation.why):
-        notes.append(_explanation_as_sentence(counterexample))
-    if names is not None:
-        notes += _notes_on_ids(keys, names)
+        diagnoses.append(_explanation_as_sentence(counterexample))
 
     rule = violation.obligation
     # The most important event is the last, so keep each event's last occurrence.
@@ -216,7 +228,8 @@ def _describe(
         keys=keys,
         values=_distinct(value for value in counterexample.values if value is not None),
         liveness=rule is not None and rule.liveness,
-        notes=tuple(notes),
+        diagnoses=tuple(diagnoses),
+        notes=() if names is None else tuple(_notes_on_ids(keys, names)),
     )
 
 
@@ -315,8 +328,8 @@ def _with_failed_step(witness: Witness, run: RunResult, events: LazyEvents) -> W
         # An external program's error quotes its output, whose stack traces have absolute paths.
         happened, _, _ = witness.happened.partition("\n")
         stderr = getattr(run.error, "stderr", ())
-        notes = (f"Its last line on stderr: {stderr[-1]}",) if stderr else ()
-        return replace(witness, happened=happened, nodes=(node.id,), events=anchors, notes=notes)
+        last = (f"Its last line on stderr: {stderr[-1]}",) if stderr else ()
+        return replace(witness, happened=happened, nodes=(node.id,), events=anchors, diagnoses=last)
 
     problem, trigger = node.failure
     occasion = ""

@@ -13,8 +13,8 @@ import msgspec
 from msgspec import Struct
 
 from splitbrain.report.diagnosis.model import Cause
-from splitbrain.report.explanation.brief import WIDTH
 from splitbrain.report.sanitize import one_line
+from splitbrain.report.table import WIDTH
 from splitbrain.sim.cluster.recorder import encode_json
 
 MAX_LINES = 12
