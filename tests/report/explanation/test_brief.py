@@ -38,46 +38,29 @@ def brief(*steps, **more):
     return [*replace(found, **more).brief_lines()]
 
 
-def test_the_failing_step_is_marked_and_keeps_its_decision():
-    found = explain(sb.run("two-phase-partition", mistake="aborts-in-doubt"))
-    lines = [*found.brief_lines()]
-    (marked,) = (line for line in lines if line.startswith(">"))
-    assert "n3" in marked
-    assert "Decided(commit=False)" in "".join(lines[lines.index(marked) :])
-    assert marked.endswith(f"commit.py:{found.steps[-1].location.line}")
-    assert max(map(len, lines)) == 100
-    without = [*found.brief_lines(faults=False)]
-    assert [line for line in lines if line not in without] == [f"  Fault: {found.faults[0]}"]
-
-
 def test_equal_messages_are_merged_but_a_different_one_is_not():
-    _, both, other = brief(vote(1, "n2"), vote(2, "n3"), vote(3, "n4", yes=False))
+    both, other, *_ = brief(vote(1, "n2"), vote(2, "n3"), vote(3, "n4", yes=False))
     assert "yes=True) from n2, n3" in both
     assert "yes=False) from n4" in other
 
 
 def test_senders_are_merged_whatever_their_names_are():
-    _, both = brief(vote(1, "from"), vote(2, "o"))
+    both, *_ = brief(vote(1, "from"), vote(2, "o"))
     assert both.endswith("yes=True) from from, o")
 
 
 def test_nodes_are_merged_only_if_they_did_the_same():
     did = [{"effects": (f"emits Decided(commit={commit})",)} for commit in (True, True, False)]
-    _, both, other = brief(*(vote(n, "n1", node=f"n{n + 2}", **did[n]) for n in range(3)))
+    both, other, *_ = brief(*(vote(n, "n1", node=f"n{n + 2}", **did[n]) for n in range(3)))
     assert "(also n3)" in both
     assert "commit=False" in other
 
 
-def test_fields_stay_if_they_fit_and_collections_go_first():
-    assert "Vote(tx=[n1, 1], yes=True)" in brief(vote(1, "n2"))[1]
+def test_a_step_that_was_stored_without_a_gist_shows_its_effects_without_collections():
     full = f"sends Decide(log=[{'entry, ' * 20}], commit=True) to n2"
     forms = "sends Decide", "sends Decide to n2", "sends Decide(commit=True) to n2", full
     long = vote(1, "n2", effects=(full,), short_effects=(Effect("sends", forms),))
-    assert "sends Decide(commit=True) to n2" in brief(long)[1]
-
-
-def test_no_step_is_marked_if_the_check_names_none():
-    assert not any(line.startswith(">") for line in brief(vote(1, "n2")))
+    assert brief(long)[0].endswith("Vote(yes=True) from n2; sends Decide(commit=True) to n2")
 
 
 def test_long_or_unprintable_text_stays_within_a_line():
@@ -87,7 +70,6 @@ def test_long_or_unprintable_text_stays_within_a_line():
     notes = (text, "Last output:" + f"\n  {text}" * 9)
     lines = brief(replace(step, location=where), happened=text, frames=(where,), notes=notes)
     assert all(len(line) <= 100 and line.isprintable() for line in lines)
-    assert sum(line.startswith(">") for line in lines) == 1
 
 
 def test_stored_explanations_have_a_short_form():
@@ -96,7 +78,11 @@ def test_stored_explanations_have_a_short_form():
     assert stored
     for found in map(Explanation.from_json, stored):
         lines = [*found.brief_lines()]
-        assert found.happened.split()[0] in lines[0]
+        text = " ".join(" ".join(lines).split())
+        assert " ".join(found.happened.split()[:5]) in text
+        assert all(fault in text for fault in found.faults[:6])
+        assert all(f"{op.client}: {op.request[:20]}" in text for op in found.operations)
+        assert all(f"{step.time_us / 1e6:.3f}" in text for step in found.steps[-1:])
         assert max(map(len, lines)) <= 100
 
 
@@ -139,30 +125,23 @@ def in_file(file, line=7):
     return {"location": Location(f"package/{file}", line)}
 
 
-def test_the_marked_step_is_whole_however_long_it_is():
-    effects = tuple(f"emits Suspect(peer=n{peer}, reason={'silent ' * peer})" for peer in range(16))
-    _, *lines = brief(vote(9, "n2", effects=effects, witness=True, **in_file("node.py")))
-    assert max(map(len, lines)) == 100 and lines[0].endswith(" node.py:7")
-    text = " ".join(" ".join(lines).replace("node.py:7", "").split())
-    assert all(part in text for part in ("Vote(tx=[n1, 1], yes=True)", *effects))
+def test_a_long_step_is_wrapped_and_not_cut():
+    effects = tuple(f"emits Suspect(peer=n{peer}, reason={'silent ' * peer})" for peer in range(9))
+    lines = brief(vote(9, "n2", effects=effects, witness=True))
+    assert max(map(len, lines)) <= 100
+    text = " ".join(" ".join(lines).split())
+    assert all(effect in text for effect in effects)
 
 
-@pytest.mark.parametrize("is_marked", [False, True])
-def test_the_name_of_a_file_appears_once_and_does_not_change_what_the_steps_say(is_marked):
-    def words(name):
-        effects = (f"sends {'Decide ' * 9}",)
-        steps = [vote(n, "n2", yes=n, effects=effects, **in_file(name, n)) for n in (1, 2)]
-        text = "\n".join(brief(*steps, vote(3, "n3", witness=is_marked, **in_file(name))))
-        assert text.count(name) == 1 and max(map(len, text.splitlines())) == 100
-        return text.replace(name, "").split()
-
-    assert words("a.py") == words("a_much_longer_file_name.py")
+def test_a_long_line_of_output_is_wrapped_and_not_cut():
+    error = f"n1 stderr: cannot open the log {'after several attempts ' * 6}because it is locked"
+    lines = brief(notes=(f"Last output:\n  {error}",))
+    assert error in " ".join(" ".join(lines).split())
 
 
-def test_a_step_names_its_file_if_the_one_before_it_has_another():
-    files = ["log.py", "log.py", "node.py", "log.py"]
-    _, *lines = brief(*(vote(n, "n2", yes=n, **in_file(file)) for n, file in enumerate(files)))
-    assert [line.split()[-1] for line in lines] == ["log.py:7", ":7", "node.py:7", "log.py:7"]
+def test_a_step_names_its_line_of_code():
+    lines = brief(vote(1, "n2", **in_file("log.py")), vote(2, "n2", yes=False, **in_file("node.py")))
+    assert [line.split()[-1] for line in lines[:2]] == ["[log.py:7]", "[node.py:7]"]
 
 
 def test_a_removal_is_a_kind_of_step_only_in_a_field_that_the_check_reads():

@@ -310,8 +310,8 @@ def test_a_reset_of_the_failing_nodes_connection_is_a_step():
 def test_a_stale_read_shows_the_pause_the_result_and_the_line_that_answered():
     run = sb.run(LEASE, seed=31, **{"parameters.bug": "unchecked-lease"})
     found = explain(run)
-    brief = "\n".join(found.brief_lines())
-    assert "n1  pauses for 382ms" in brief
+    brief = " ".join(" ".join(found.brief_lines()).split())
+    assert "n1 (leader) pauses, for 382ms" in brief
     assert "sends response 8 (ok, c4.3,c1.6) to c4" in brief
     source = LEASE.with_name("lease_class.py").read_text(encoding="utf-8").splitlines()
     assert "self.committed.execute(m)" in source[found.steps[-1].location.line - 1]

@@ -8,6 +8,7 @@ import pytest
 import splitbrain as sb
 from splitbrain._runtime.watchdog import TimeUp
 from splitbrain.report.explanation import explain, needed_faults
+from splitbrain.report.explanation.story import story_of
 from splitbrain.scenarios.checks import search_budget
 from splitbrain.search import confirmation
 from splitbrain.sim.cluster import Cluster
@@ -89,7 +90,8 @@ def test_listed_faults_are_the_first_two_crashes_of_n1_whatever_else_happens(see
     else:
         note = f"This seed also fails with only 2 of its {len(seconds)} faults, listed above"
         assert found.notes == (note,)
-        assert f"  Fault: {described('n1', first)}" in found.brief_lines(faults=False)
+    faults = [(row.from_us, row.text) for row in story_of(found) if row.mark == "!"]
+    assert faults == [(first * sb.SECOND, "n1 crashes"), (second * sb.SECOND, "n1 crashes")]
     crashes = [(step.nodes, step.time_us) for step in found.steps if step.kind == "crash"]
     assert crashes == [(("n1",), first * sb.SECOND), (("n1",), second * sb.SECOND)]
     # The steps are those of the original run, in which the other faults have shifted the ids.
@@ -294,7 +296,7 @@ def n1_never_restarts(state):
 def test_restart_after_a_needless_crash_is_not_a_step():
     run = boots(crash("n2", 1), crash("n1", 2), check={"always": {"that": n1_never_restarts}})
     restarts = [line.split()[:3] for line in explain(run).brief_lines() if "restarts" in line]
-    assert restarts == [[">", "2.100s", "n1"]]
+    assert restarts == [["2.100s", "+", "n1"]]
 
 
 def test_stored_run_has_the_finding_without_a_rerun(tmp_path, simulations):
@@ -315,8 +317,10 @@ def test_lasting_breach_is_explained_by_the_step_and_the_fault_of_its_reported_c
     found = explain(boots(crash("n3", 1), crash("n2", 2), check=check))
     assert found.happened == "n2 has restarted"
     assert found.faults == (described("n2", 2),)
-    (marked,) = (line for line in found.brief_lines() if line.startswith(">"))
-    assert marked.startswith("> 2.100s  n2  restarts")
+    assert [(step.time_us, step.nodes) for step in found.steps if step.witness] == [
+        (2_100_000, ("n2",))
+    ]
+    assert "2.100s + n2 restarts; boots 1 → 2" in "\n".join(found.brief_lines())
 
 
 @sb.process
@@ -339,8 +343,10 @@ def test_complaint_that_keeps_changing_is_explained_from_the_start_of_its_breach
     run = boots({"at": "1s", "crash": "n3"}, protocol=CountsTicks, check=check)
     found = explain(run)
     assert run.verdict.counterexample.nodes == ("n1",)
-    (marked,) = (line for line in found.brief_lines() if line.startswith(">"))
-    assert marked.startswith("> 0.100s  n1  timer Tick")
+    assert [(step.time_us, step.nodes) for step in found.steps if step.witness] == [
+        (100_000, ("n1",))
+    ]
+    assert "n1 fires timer Tick; ticks 0 → 1" in "\n".join(found.brief_lines())
     assert "This seed also fails without its fault" in found.notes
 
 

@@ -84,12 +84,12 @@ def raft(*faults, **changes):
     return sb.run(scenario, seed=1, faults=[*faults], **changes)
 
 
-def test_missed_deadline_ends_at_the_violation_and_marks_no_bystander():
+def test_missed_deadline_ends_at_the_violation_and_blames_no_bystander():
     found = sb.explain(raft({"at": "1500ms", "crash": ["n1", "n3"]}))
     (late,) = found.operations
     assert found.steps[-1].time_us <= found.time_us < late.end_us
     assert {step.nodes for step in found.steps if step.kind == "crash"} == {("n1",), ("n3",)}
-    assert not any(line.startswith(">") for line in found.brief_lines())
+    assert not any(step.witness for step in found.steps if step.time_us == found.time_us)
 
 
 @pytest.mark.parametrize("delay", ["1h", "3s"])
@@ -168,7 +168,7 @@ def is_audited_at_most_once(state):
 def test_short_form_always_prints_a_removal(fields, expected):
     scenario = {"protocol": Drawer, "parameters": {"fields": fields}, "nodes": 1, "duration": "3s"}
     run = sb.run(scenario, checks=[{"always": {"that": is_audited_at_most_once}}])
-    brief = "\n".join(sb.explain(run).brief_lines())
+    brief = " ".join(" ".join(sb.explain(run).brief_lines()).split())
     for text in expected:
         assert text in brief
 

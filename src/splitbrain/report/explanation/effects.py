@@ -163,7 +163,7 @@ class EffectWriter:
         return [self._in_brief(change, detail) for change in shown]
 
     def main_changes(self, detail: Detail = "flat") -> list[str]:
-        """Describe the most relevant durable change, volatile change and removal, in that order.
+        """Describe the most relevant update of a durable field, and that of a volatile one.
 
         Among equals, the change of one of the violation's keys wins.
         """
@@ -176,7 +176,6 @@ class EffectWriter:
         groups = (
             [change for change in updates if change.is_durable],
             [change for change in updates if not change.is_durable],
-            [change for change in changes if change.is_removal],
         )
         return [self._in_brief(group[0], detail) for group in groups if group]
 

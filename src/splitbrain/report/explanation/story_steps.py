@@ -87,13 +87,16 @@ def _as_evidence(
         label = ""
         if step.kind == "crash":
             gist = [*_losses(step)]
-        elif witness.is_bundled:
+        elif _is_bundled(candidates):
             changes = effects.changes_of(witness.fields) or effects.main_changes()[:1]
+            changes = changes or _removals(step)
             gist = [*changes, *_outputs(step, is_terse=True)]
         else:
             detail: Detail = "full" if step.witness else "flat"
             changes = [*effects.changes_of(witness.fields, detail), *effects.main_changes(detail)]
-            gist = [*dict.fromkeys(changes), *_outputs(step, is_terse=False)]
+            if step.kind == "start":  # what it did to the stored state may be the bug
+                changes = [effect.flat for effect in step.short_effects if effect.kind == "state"]
+            gist = [*dict.fromkeys([*changes, *_removals(step)]), *_outputs(step, is_terse=False)]
             if step.witness or len(step.label) <= _SHORT_LABEL:
                 label = step.label
         if step.kind in STEPS and (witness.liveness or not gist) and not effects.main_changes():
@@ -114,7 +117,7 @@ def _matters(step: Step, is_link: bool, candidates: Candidates) -> bool:
     if step.witness or witness.liveness or witness.is_exception or facts.errors:
         return True  # a stall lies in the routine steps
     is_about_subject = candidates.mentions_subject(facts)
-    if witness.is_bundled:
+    if _is_bundled(candidates):
         is_bystander = step.kind in STEPS and facts.node not in witness.nodes
         leads_on = any(effect.kind == "sends" and effect.essential for effect in step.short_effects)
         if is_bystander and not leads_on and not witness.operations:
@@ -127,6 +130,15 @@ def _matters(step: Step, is_link: bool, candidates: Candidates) -> bool:
         return False  # the request of a client that has no part in the violation
     has_subject = bool(candidates.central - candidates.servers)
     return is_about_subject or not has_subject
+
+
+def _is_bundled(candidates: Candidates) -> bool:
+    record = candidates.witness.record
+    return record is not None and record.is_bundled
+
+
+def _removals(step: Step) -> list[str]:
+    return [effect.flat for effect in step.short_effects if effect.kind == "removal"]
 
 
 def _losses(crash: Step) -> Iterator[str]:

@@ -6,6 +6,7 @@ really did, even if a fault that is left out began it.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 
 from msgspec.structs import replace
@@ -16,11 +17,12 @@ from splitbrain.report.explanation.witness import Witness
 from splitbrain.report.run_timeline import entry_of, read_facts, summarize
 from splitbrain.report.run_timeline.facts import Fact
 from splitbrain.report.run_timeline.faults import fold_repair
-from splitbrain.report.run_timeline.model import Entry
+from splitbrain.report.run_timeline.model import MAX_LINES, Entry
 from splitbrain.report.run_timeline.record import RunRecord
 from splitbrain.report.run_timeline.repetitions import fold_repetitions
 from splitbrain.report.run_timeline.transactions import Transactions
 from splitbrain.report.trace_index import LazyEvents
+from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.sim.check.evidence import to_trace_form
 
 _MAX_FAULTS = 8
@@ -56,6 +58,7 @@ def with_timeline(
     )
     outcomes = [fact for fact in facts if fact.kind not in ("fault", "repair")]
     outcomes = [fact for fact in _since(outcomes, since_us) if _is_notable(fact, explanation)]
+    outcomes = _without_routine_observations(outcomes)
     if not witness.liveness:
         outcomes = _without_other_transactions(outcomes, witness, record)
 
@@ -70,7 +73,7 @@ def with_timeline(
             0, Entry(others.from_us, others.to_us, "fault", f"other faults: {others.text}")
         )
     entries.sort(key=lambda entry: entry.from_us)
-    ending = f"{witness.check} is violated"
+    ending = f"{CheckName.parse(witness.check).without_module()} is violated"
     if witness.is_exception:
         ending = f"the run stops with {witness.kind}"
     entries.append(Entry(witness.time_us, witness.time_us, "violation", ending))
@@ -143,6 +146,12 @@ def _is_notable(fact: Fact, explanation: Explanation) -> bool:
     if fact.kind == "election":
         return not has_proven_cause(explanation)
     return fact.is_period and (fact.until_us is None or fact.until_us >= explanation.time_us)
+
+
+def _without_routine_observations(facts: list[Fact]) -> list[Fact]:
+    counts = Counter(fact.label for fact in facts if fact.kind == "observation")
+    routine = {label for label, count in counts.items() if count > MAX_LINES}
+    return [fact for fact in facts if fact.kind != "observation" or fact.label not in routine]
 
 
 def _without_other_transactions(

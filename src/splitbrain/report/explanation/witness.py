@@ -103,11 +103,6 @@ class Witness:
     record: RunRecord | None = field(default=None, compare=False)
     is_exception: bool = False
 
-    @property
-    def is_bundled(self) -> bool:
-        """Whether the run is known to have only bundled protocols."""
-        return self.record is not None and self.record.is_bundled
-
 
 def witness_of(run: RunResult, kind: str, violation: Violated, events: LazyEvents) -> Witness:
     """Describe one of a run's violations. ``events`` is empty if the run has no trace."""
