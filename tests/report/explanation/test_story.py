@@ -7,7 +7,7 @@ import pytest
 
 import splitbrain as sb
 from benchmarks.changes.cases import read_cases
-from splitbrain.protocols.consensus.raft import RaftServer
+from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.report.explanation import explain
 from splitbrain.report.explanation.brief import cause_lines, story_lines, violation_lines
 from splitbrain.report.explanation.model import Explanation
