@@ -14,8 +14,8 @@ from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.sanitize import one_line, printable
 from splitbrain.scenarios import releases
 from splitbrain.scenarios.checks.violation_kinds import failures
-from splitbrain.scenarios.runs.broken_rules import broken_rule_remarks
 from splitbrain.scenarios.reading.environments import describe_environment
+from splitbrain.scenarios.runs.broken_rules import broken_rule_remarks
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.unchecked_logs import unchecked_log_notes
 from splitbrain.search.campaign.caveat_fields import caveat_fields

@@ -140,7 +140,9 @@ def test_a_long_line_of_output_is_wrapped_and_not_cut():
 
 
 def test_a_step_names_its_line_of_code():
-    lines = brief(vote(1, "n2", **in_file("log.py")), vote(2, "n2", yes=False, **in_file("node.py")))
+    lines = brief(
+        vote(1, "n2", **in_file("log.py")), vote(2, "n2", yes=False, **in_file("node.py"))
+    )
     assert [line.split()[-1] for line in lines[:2]] == ["[log.py:7]", "[node.py:7]"]
 
 

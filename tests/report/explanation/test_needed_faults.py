@@ -295,7 +295,7 @@ def n1_never_restarts(state):
 
 def test_restart_after_a_needless_crash_is_not_a_step():
     run = boots(crash("n2", 1), crash("n1", 2), check={"always": {"that": n1_never_restarts}})
-    restarts = [line.split()[:3] for line in explain(run).brief_lines() if "restarts" in line]
+    restarts = [line.split()[:3] for line in explain(run).brief_lines() if " restarts" in line]
     assert restarts == [["2.100s", "+", "n1"]]
 
 

@@ -3,6 +3,7 @@
 import random
 import re
 
+import click
 import pytest
 
 import splitbrain as sb
@@ -112,7 +113,7 @@ def test_a_stored_explanation_has_the_same_story():
 
 
 def test_the_verdict_says_what_happened_and_then_what_should_have():
-    assert [*violation_lines(explain(lost_decision()))] == [
+    assert [*map(click.unstyle, violation_lines(explain(lost_decision())))] == [
         "VIOLATED: atomic-commit: n1 decided commit at 1.02s, n3 decided abort at 4.23s "
         "(transaction T2)",
         "  expected: all nodes that reach a decision reach the same one",

@@ -55,8 +55,10 @@ def _around_cause(
         bare_label, _ = step.short_labels
         emitted = [effect.flat for effect in step.short_effects if effect.kind == "emits"]
         removed = effects.removals_from(checked)
-        if step.event == departure.event:  # the departure's own lines contrast its effects
-            yield replace(step, gist=(), gist_label="" if departure.bundled_class else step.label)
+        if step.event == departure.event:  # the departure's own lines have its other effects
+            changes = effects.changes_of(checked) if step.witness else []
+            gist = tuple(change for change in changes if change not in departure.did)
+            yield replace(step, gist=gist, gist_label="" if departure.bundled_class else step.label)
         elif step.kind == "crash":
             if step.nodes[0] in involved and (lost := effects.changes_of(in_statement)):
                 yield replace(step, gist=tuple(lost))
@@ -96,7 +98,7 @@ def _as_evidence(
             changes = [*effects.changes_of(witness.fields, detail), *effects.main_changes(detail)]
             if step.kind == "start":  # what it did to the stored state may be the bug
                 changes = [effect.flat for effect in step.short_effects if effect.kind == "state"]
-            gist = [*dict.fromkeys([*changes, *_removals(step)]), *_outputs(step, is_terse=False)]
+            gist = [*dict.fromkeys([*_removals(step), *changes]), *_outputs(step, is_terse=False)]
             if step.witness or len(step.label) <= _SHORT_LABEL:
                 label = step.label
         if step.kind in STEPS and (witness.liveness or not gist) and not effects.main_changes():
