@@ -17,8 +17,7 @@ def relaxation(condition: str, remedy: Mapping[str, str]) -> Remark:
 def with_relaxation(result: Result, advice: Remark) -> Result:
     """Say how to relax the check of a violation. What happened stays free of that advice."""
     assert isinstance(result, Violated)
-    sentence = str(advice)
-    why = f"{result.why}. {sentence[0].upper()}{sentence[1:]}"
+    why = advice.after(result.why)
     return replace(result, why=why, detail=result.happened, relaxation=advice)
 
 

@@ -202,7 +202,6 @@ class Reason(Enum):
     SESSIONS = _Template(
         "a client's session may expire",
         "`session_lifetime: 0s` keeps it",
-        {"session_lifetime": "0s"},
     )
     IMPATIENT_CLIENTS = _Template(
         "a client may give up, or queue more operations than it can perform",

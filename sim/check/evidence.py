@@ -242,6 +242,8 @@ def combine_results(results: Iterable[Result]) -> Result:
     share = f"{len(reasons)} of {len(given)} checks {combined.verdict}"
     if isinstance(combined, Violated):
         why = f"{share}; earliest: {combined.message}"
+        if combined.relaxation is not None:
+            why = combined.relaxation.after(why)
         return replace(combined, why=why, detail=combined.happened)
     if isinstance(combined, Unknown) and given:
         distinct_reasons = list(dict.fromkeys(reasons))

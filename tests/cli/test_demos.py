@@ -27,7 +27,7 @@ def test_the_last_transaction_of_the_commit_demo_commits():
 
 
 def test_the_gossip_demo_says_that_its_count_is_of_live_nodes():
-    assert "live nodes reached: 19" in "\n".join(brief_report(sb.run("gossip", trace=False)))
+    assert "all 19 live nodes" in "\n".join(brief_report(sb.run("gossip", trace=False)))
 
 
 @pytest.mark.slow

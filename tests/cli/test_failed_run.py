@@ -77,9 +77,12 @@ def test_verdict_is_printed_before_the_first_rerun(splitbrain, failing, monkeypa
     start = Cluster.start
     monkeypatch.setattr("splitbrain.cli.common.print_text", lambda text: printed.append(text))
     monkeypatch.setattr(Cluster, "start", lambda one: printed.append("start") or start(one))
+    monkeypatch.setattr("splitbrain.cli.failed_run.note", lambda text: printed.append(text))
     printed = []
     assert splitbrain("run", failing).exit_code == 1
-    assert printed[0] == printed[2] == "start" and "VIOLATED" in printed[1]
+    first_run, heading, verdict, rerun, *_ = printed
+    assert first_run == rerun == "start"
+    assert heading.startswith("failing") and verdict.startswith("found a violation")
 
 
 @pytest.mark.parametrize("failing", ["protocol"], indirect=True)

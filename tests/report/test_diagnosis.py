@@ -352,7 +352,7 @@ def test_report_that_ends_at_a_violation_has_no_totals_that_the_table_contradict
     changes = {"faults": faults, "checks": ["strong-accuracy"], "metrics": ["qos"]}
     run = run_of(HEARTBEATS, parameters={"detectors": detectors}, **changes)
     assert texts(run)[1:] == ["n2 wrongly suspects n1 (a)", "strong-accuracy is violated"]
-    assert any(line.startswith("also violated: strong-accuracy[b]") for line in brief_report(run))
+    assert any(line.startswith("  also violated: strong-accuracy[b]") for line in brief_report(run))
 
 
 def test_partition_accounts_for_a_suspicion_only_if_it_dropped_the_heartbeats():

@@ -151,7 +151,9 @@ def test_report_of_a_core_protocol_leaves_room_for_the_next_commands(protocol):
 def test_report_keeps_the_reason_for_an_unknown():
     run = sb.run(load_scenario("demo-heartbeat", ["duration=31s"]))
     assert run.verdict.verdict == "unknown"
-    assert run.verdict.why in " ".join(" ".join(brief_report(run)).split())
+    reason, _, advice = run.verdict.why.partition("; ")
+    assert advice == "run longer: set `duration: 36s`"
+    assert f"{reason} try: --set duration=36s" in " ".join(" ".join(brief_report(run)).split())
 
 
 @pytest.mark.slow

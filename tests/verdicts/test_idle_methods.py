@@ -47,7 +47,7 @@ def test_a_misspelled_override_gets_a_note_and_keeps_the_verdict():
     )
     assert run.passed
     assert run.to_json()["notes"] == [note]
-    assert f"note: {note}" in " ".join(" ".join(brief_report(run)).split())
+    assert note in " ".join(" ".join(brief_report(run)).split())
 
 
 class Generous(RaftState):

@@ -59,7 +59,7 @@ def test_a_run_holds_and_names_the_comparison_under_its_verdict():
     assert run.to_json()["notes"] == run.notes
     for report in (brief_report(run), run_summary.report(run, "runs")):
         words = text_under_verdict(report)
-        assert words.startswith("note: ")
+        assert words.startswith("always[")
         assert "`node not in p.suspected`" in words
         assert f"py:{node_among_pairs.__code__.co_firstlineno + 2}: " in words
         assert "str with tuple" in words

@@ -65,6 +65,11 @@ class Remark:
         assignments = (f"{path}={value}" for path, value in self.remedy.items())
         return shell.join(shell.set_options(list(assignments)))
 
+    def after(self, text: str) -> str:
+        """Append the remark to a text, as a sentence of its own."""
+        sentence = str(self)
+        return f"{text}. {sentence[0].upper()}{sentence[1:]}"
+
     def __str__(self) -> str:
         if self.sentence:
             return self.sentence

@@ -11,11 +11,13 @@ import textwrap
 from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
+from splitbrain.scenarios.drawn_options import describe_drawn_options
+from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain._runtime import shell
-from splitbrain._runtime.text import join_first, pluralize
+from splitbrain._runtime.text import join_first, pluralize, truncate
 from splitbrain.report.assumptions import supposition_lines
 from splitbrain.report.explanation import explain, without_reruns
-from splitbrain.report.explanation.brief import first_few, wrapped
+from splitbrain.report.explanation.brief import WIDTH, first_few, wrapped
 from splitbrain.report.metrics_brief import brief_metric_lines
 from splitbrain.report.number_format import format_timestamp
 from splitbrain.report.remarks import Remarks
@@ -47,6 +49,7 @@ _DEMO_PREFIX = "demo-"
 _DESCRIPTION_WIDTH = 98
 _MAX_LISTED = 5
 _MAX_METRIC_LINES = 20
+_MAX_CONDITION_LINES = 12
 
 
 def brief_report(run: RunResult) -> Iterator[str]:
@@ -71,6 +74,8 @@ def heading_lines(run: RunResult) -> Iterator[str]:
     size = f"{pluralize(len(scenario.nodes), 'node')}{real}, {length}, seed {run.seed}"
     yield from supposition_lines(run.supposition)
     yield from wrapped(f"{_heading(scenario)} ({size})")
+    if scenario.drawn and run.verdict != "violated":  # a failure names the options that it needs
+        yield _drawn_line(scenario)
     if scenario.environment:
         yield from wrapped(describe_environment(scenario.environment))
     yield from description_lines(run)
@@ -95,9 +100,10 @@ def after_heading(run: RunResult, details: Iterable[str] | None = None) -> Itera
     else:
         yield from _labelled("unknown", remarks.text(remarks.shown[0]))
         yield from remarks.lines(skip=1)
-    if explanation is None or details is not None:
-        yield from _coverage_conditions(run)
+    if details is None and explanation is None:
+        yield from first_few([*_coverage_conditions(run)], _MAX_CONDITION_LINES, "lines")
     if details is not None:
+        yield from _coverage_conditions(run)
         if omitted := [*remarks.detail_lines()]:
             yield from ("", *omitted)
         yield from details
@@ -114,6 +120,11 @@ def _heading(scenario: Scenario) -> str:
         return f"{heading}, with the seeded bug {scenario.mistake}" if scenario.mistake else heading
     bug = f"the seeded bug {scenario.mistake}" if scenario.mistake else "no seeded bug"
     return f"{scenario.name} with {bug} and {changes}" if changes else f"{scenario.name} with {bug}"
+
+
+def _drawn_line(scenario: Scenario) -> str:
+    drawn = describe_drawn_options(scenario) or format_settings(scenario.drawn)
+    return truncate(one_line(f"drawn: {drawn}"), WIDTH)
 
 
 def scenario_heading(scenario: Scenario) -> str:

@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 
 _MAX_LISTED = 4
 _MAX_SKIPPED = 3
-_MAX_IDLE_FAULTS = 2
+_MAX_NAMED = 2
 _LONGER_SEARCH = (
     "to search longer, raise the parameter `steps` of the check `linearizable`. Operations that "
     "timed out make the search hard, because each may take effect at any later time. Fewer clients "
@@ -152,7 +152,7 @@ def _skipped(run: RunResult) -> Iterator[Remark]:
 def _idle_faults(run: RunResult) -> Iterator[Remark]:
     idle = [_describe_idle(entry) for entry in run.fault_entries if entry.idle]
     if idle and run.verdict.rule != "faults-take-effect":
-        is_few = len(idle) <= _MAX_IDLE_FAULTS
+        is_few = len(idle) <= _MAX_NAMED
         listed = "; ".join(idle) if is_few else f"{len(idle)} faults (see --verbose)"
         kind = Kind.DETAIL if run.verdict == "violated" else Kind.PREMISE
         yield Remark(f"no effect: {listed}", kind)
@@ -167,9 +167,18 @@ def _describe_idle(entry: FaultEntry) -> str:
 
 
 def _refusals(run: RunResult) -> Iterator[Remark]:
-    """Name the administrative operations that did not always succeed. A table has the reasons."""
-    counts = [f"{one.refused} of {one.calls} {one.operation}" for one in run.refused]
-    if len(counts) == 1:
-        counts[0] += f": {run.refused[0].last}"
-    if counts:
-        yield Remark(f"did not succeed: {join_first(counts, _MAX_IDLE_FAULTS)}", Kind.LIMIT)
+    """Count the administrative operations that did not always succeed. A table has the reasons."""
+    tallies = run.refused
+    numbers = {
+        "rejected": [tally.refused - tally.unknown for tally in tallies],
+        "outcome unknown": [tally.unknown for tally in tallies],
+    }
+    for label, column in numbers.items():
+        counts = [
+            f"{number} of {tally.calls} {tally.operation}"
+            for number, tally in zip(column, tallies, strict=True)
+            if number
+        ]
+        if counts:
+            reason = f" ({tallies[0].last})" if len(tallies) == 1 else ""
+            yield Remark(f"{label}: {join_first(counts, _MAX_NAMED)}{reason}", Kind.OUTCOME)

@@ -52,7 +52,10 @@ def test_report_shows_what_was_assumed_and_what_is_not_checked(command, words):
     result = command(name, "lossy.yaml", *options)
     assert result.exit_code == 0, result.output
     assert "not checked: eventually-perfect, because messages are lost" in result.stdout
-    assert "  nodes: 5\n" in result.stdout and "strong-completeness: {bound: " in result.stdout
+    if options == ["--no-trace"]:  # one run has these in its heading and its verdict
+        assert "(5 nodes" in result.stdout and "strong-completeness (bound " in result.stdout
+    else:
+        assert "  nodes: 5\n" in result.stdout and "strong-completeness: {bound: " in result.stdout
 
 
 @pytest.mark.slow

@@ -196,7 +196,7 @@ CASES = {
 
 
 def is_instance(text, reason):
-    parts = Formatter().parse(reason.value)
+    parts = Formatter().parse(f"{reason.value.reason}; {reason.value.advice}")
     pattern = "".join(re.escape(fixed) + (".*" if name else "") for fixed, name, _, _ in parts)
     return bool(re.search(pattern, text))
 
@@ -227,6 +227,18 @@ def test_remedy_makes_the_check_run_with_its_bound(reason):
         spec.has_unknown_bound for spec in result.scenario.checks if spec.id == case.check
     )
     assert not any(is_instance(why, reason) for _, why in result.scenario.completion.omitted)
+
+
+@pytest.mark.parametrize(
+    "reason", [reason for reason in Reason if reason.value.remedy], ids=lambda reason: reason.name
+)
+def test_overrides_of_a_reason_remove_it(reason):
+    case = CASES[reason]
+    data = {"protocol": case.protocol, "nodes": 3, "checks": "auto", **case.sections}
+    limit, *_ = sb.load(data).completion.limits
+    assert limit.remedy
+    changed = sb.load(data, **{path: read_yaml(text.encode()).value for path, text in limit.remedy.items()})
+    assert limit.reason not in [other.reason for other in changed.completion.limits]
 
 
 def run(protocol, **sections):

@@ -120,7 +120,7 @@ SEEN = [
 def test_guarantee_that_is_seen_passes_and_replays(protocol, sections, check):
     result = run(protocol, **sections)
     assert result.passed and check in unknown_bounds(result)
-    assert f"{check} was seen to hold, but its time was not checked" in str(result)
+    assert f"{check} (no time bound)" in " ".join(str(result).split())
     assert sb.run(dict(result.scenario.raw), 1, trace=False).checks == result.checks
     earlier = sb.load({"protocol": protocol, "checks": "auto", "release": "1.0", **sections})
     assert check not in [spec.id for spec in earlier.checks]
@@ -164,10 +164,11 @@ def test_election_timeout_without_a_range_gets_the_same_remedy_everywhere():
     sections = {"duration": "6s", "traffic": {"clients": 1, "think": "1s"}}
     result = run("raft", parameters={"election_timeout": "1s"}, **sections)
     (warning,) = map(str, timing_warnings(result))
-    (unseen,) = [caveat for caveat in result.caveats if caveat.kind == "guarantee-not-seen"]
     omitted = dict(result.scenario.completion.omitted)["the time bound of eventual-leader"]
-    for text in (warning, unseen.text, omitted):
+    for text in (warning, omitted):
         assert "election_timeout: 1s..2s" in text
+    assert str(result).count("1s..2s") == 1
+    assert str(result).endswith("try: --set election_timeout=1s..2s")
 
 
 @pytest.mark.parametrize("first", [CRASH, OUTAGE])

@@ -4,8 +4,6 @@ import pytest
 
 import splitbrain as sb
 from splitbrain.report.explanation import explain
-from splitbrain.report.run_brief import _not_tested
-from splitbrain.report.run_summary import _skipped
 from splitbrain.scenarios.checks.recovers import healed_at
 from splitbrain.sim.programs.lifecycle import CannotRun
 from tests.sim.programs.command.watched_scripts import (
@@ -155,8 +153,8 @@ def test_finished_client_is_no_crash_for_detectors_or_recovery(project):
 
 def test_report_spells_out_the_rules_of_atomic_commit(project):
     result = run(project, STUCK, {"decisions": "tx"}, ["atomic-commit"])
-    assert "AC3 (a node decides commit only if all" in " ".join(_skipped(result))
-    assert not [*_not_tested(result)]  # a rule that did not apply is left to --verbose
+    assert "AC3 (a node decides commit only if all" in " ".join(str(result).split())
+    assert "not tested" not in str(result)  # a rule that did not apply is left to --verbose
 
 
 @pytest.mark.slow
