@@ -52,7 +52,7 @@ def all_reasons(*reasons: str) -> str:
         ", and ".join(remark.reason for remark in remarks),
         Kind.LIMIT,
         remedy=remedy if all(remark.remedy for remark in remarks) else {},
-        advice=", and ".join(remark.advice for remark in remarks),
+        advice=", and ".join(dict.fromkeys(remark.advice for remark in remarks)),
     )
     return _clause(". Also, ".join(distinct), joined)
 
@@ -105,7 +105,7 @@ class Reason(Enum):
 
     # The bounds do not allow for a setting.
     KEY = _no_bound("with `{key}`", "without that key", {"{key}": "null"})
-    PARAMETER = _no_bound("with the parameter `{key}`", "without it")
+    PARAMETER = _no_bound("with the parameter `{key}`", "without that parameter")
     LINK_KEY = _no_bound("for a link with `{key}`", "without that key")
     NEMESIS = _no_bound("under this nemesis", "under `nemesis: auto`", {"nemesis": "auto"})
     NEMESIS_STOPS = _no_bound("if the nemesis leaves nodes down", "if the nodes may recover")
@@ -186,7 +186,9 @@ class Reason(Enum):
     ONLY_WRITES = _Template(
         "the script never reads, so nothing tests it", "add a `Get` of a written key"
     )
-    WORKLOAD = _no_bound("if the workload may change the leader or the voters", "without it")
+    WORKLOAD = _no_bound(
+        "if the workload may change the leader or the voters", "without the workload"
+    )
     ELECTIONS = _no_bound(
         "{circumstance}", "with `election_timeout: {timeouts}`", {"election_timeout": "{timeouts}"}
     )

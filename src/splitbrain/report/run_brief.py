@@ -11,8 +11,6 @@ import textwrap
 from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
-from splitbrain.scenarios.drawn_options import describe_drawn_options
-from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain._runtime import shell
 from splitbrain._runtime.text import join_first, pluralize, truncate
 from splitbrain.report.assumptions import supposition_lines
@@ -33,8 +31,10 @@ from splitbrain.scenarios.changed_settings import (
 )
 from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.check_names import CheckName
+from splitbrain.scenarios.drawn_options import describe_drawn_options
 from splitbrain.scenarios.model import UNKNOWN_BOUND
 from splitbrain.scenarios.reading.environments import describe_environment
+from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain.scenarios.runs.caveats import BOUND_FACTOR
 from splitbrain.sim.check.result import Ok
 from splitbrain.sim.units import format_duration, format_seconds

@@ -237,7 +237,9 @@ def test_overrides_of_a_reason_remove_it(reason):
     data = {"protocol": case.protocol, "nodes": 3, "checks": "auto", **case.sections}
     limit, *_ = sb.load(data).completion.limits
     assert limit.remedy
-    changed = sb.load(data, **{path: read_yaml(text.encode()).value for path, text in limit.remedy.items()})
+    changed = sb.load(
+        data, **{path: read_yaml(text.encode()).value for path, text in limit.remedy.items()}
+    )
     assert limit.reason not in [other.reason for other in changed.completion.limits]
 
 
