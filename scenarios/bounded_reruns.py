@@ -77,6 +77,18 @@ def stall_evident_us(scenario: Scenario) -> int:
     return scenario.duration_us + max(bound_us // PATIENCE, scenario.duration_us)
 
 
+def stop_when(cluster: Cluster, is_enough: Callable[[], bool]) -> None:
+    """Let a run raise `Stopped` once ``is_enough``, which is asked every few thousand events."""
+    detect_livelock = cluster.engine.look  # the hook that the engine calls periodically
+
+    def poll() -> None:
+        if is_enough():
+            raise Stopped
+        detect_livelock()
+
+    cluster.engine.look = poll
+
+
 def _conclude(run: RunResult, simulator: Simulator) -> RunResult:
     return conclude(run, simulator).run
 
@@ -152,15 +164,10 @@ class BoundedReruns:
         return not is_spent and now_us <= self._give_up_us
 
     def _watch(self, cluster: Cluster) -> None:
-        engine = cluster.engine
-        detect_livelock = engine.look  # the hook that the engine calls periodically
+        def exceeds_limits() -> bool:
+            return not self._is_within_limits(cluster.now, cluster.engine.events_processed)
 
-        def poll() -> None:
-            if not self._is_within_limits(cluster.now, engine.events_processed):
-                raise Stopped
-            detect_livelock()
-
-        engine.look = poll
+        stop_when(cluster, exceeds_limits)
 
     def _examine(self, recurrence: Recurrence, so_far: RunResult) -> None:
         so_far = with_checks(so_far, [recurrence.check_id])

@@ -7,7 +7,7 @@ import pytest
 
 import splitbrain as sb
 from splitbrain._runtime.watchdog import TimeUp
-from splitbrain.report.explanation import explain, needed_faults
+from splitbrain.report.explanation import explain, locations, needed_faults
 from splitbrain.report.explanation.story import story_of
 from splitbrain.scenarios.checks import search_budget
 from splitbrain.search import confirmation
@@ -240,6 +240,19 @@ def test_stall_under_a_lasting_fault_is_simulated_to_its_deadline_once(simulatio
     trials = needed_faults.try_without_faults(run, "recovers", run.end_us, lambda rerun: rerun())
     assert trials.is_complete and [*trials.needed] == [3]
     assert sum(cluster.now >= run.end_us for cluster in simulations) == 1
+
+
+@pytest.mark.slow
+def test_lines_of_a_stall_are_found_without_waiting_for_its_deadline(simulations, monkeypatch):
+    run = sb.run(STALLING_RAFT, seed=1)
+    simulations.clear()
+    steps = explain(run, try_faults=False).steps
+    assert all(cluster.now < run.end_us for cluster in simulations)
+
+    monkeypatch.setattr(locations, "stall_evident_us", lambda scenario: run.end_us)
+    whole = explain(sb.run(STALLING_RAFT, seed=1), try_faults=False).steps
+    early = [step for step in steps if step.time_us < 10 * sb.SECOND]
+    assert any(step.location for step in early) and early == [*whole[: len(early)]]
 
 
 async def sleeper(node):

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import inspect
+import math
 import sys
 from collections.abc import Callable, Iterator, Sequence
-from functools import partial
+from itertools import islice
 from traceback import walk_tb
 from types import FunctionType
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -18,11 +19,14 @@ from splitbrain.protocols.spec import spec_of
 from splitbrain.report.explanation.facts import own_type, type_name
 from splitbrain.report.explanation.model import Explanation, Location
 from splitbrain.report.explanation.step_lines import Lines, StepLines, trace_steps
+from splitbrain.scenarios.bounded_reruns import stall_evident_us, stop_when
+from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.rerun import rerun_program
 from splitbrain.sim.programs.lifecycle import AppUsage, AsyncioNode, ProgramNode
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
+    from splitbrain.sim.cluster import Cluster
     from splitbrain.sim.trace.validate import Event
 
 # For each kind of step, the attribute of the process's spec that has its handlers. A start has no
@@ -85,7 +89,14 @@ def with_locations(
 def _trace_class_steps(
     run: RunResult, events: Sequence[Event], repeat: Callable[..., RunResult | None], guesses: bool
 ) -> dict[int, Lines]:
-    """Repeat a run to find the lines of the events that process classes handled, by event id."""
+    """Repeat a run to find the lines of the events that process classes handled, by event id.
+
+    A stall is repeated only until it is evident. Its later steps point to their handlers.
+    """
+    last_us = math.inf
+    if run.error is None and dict(run.checks).get(recovers.NAME) == "violated":
+        last_us = run.startup_us + stall_evident_us(run.scenario)
+    events = [event for event in events if event["t"] <= last_us]
     node_by_step = {
         event["id"]: event["node"]
         for event, process in _steps(run, events)
@@ -94,10 +105,34 @@ def _trace_class_steps(
     if not node_by_step:
         return {}
     nodes = sorted(set(node_by_step.values()))
-    again = repeat(prepare=partial(trace_steps, node_by_step, nodes, guesses=guesses))
-    if again is None or again.digest != run.digest:
+    last_id = max(node_by_step)
+    clusters: list[Cluster] = []
+
+    def prepare(cluster: Cluster) -> None:
+        clusters.append(cluster)
+        trace_steps(node_by_step, nodes, cluster, guesses=guesses)
+        if last_us < run.end_us:
+            stop_when(cluster, lambda: _has_recorded(cluster, last_id))
+
+    again = repeat(prepare=prepare)
+    if again is not None:
+        if again.digest != run.digest:
+            return {}
+        cluster = again.cluster
+    elif clusters and _first_events(clusters[-1], last_id) == _first_events(run.cluster, last_id):
+        cluster = clusters[-1]
+    else:
         return {}
-    return again.cluster.get_or_create_shared_state(StepLines).by_step
+    return cluster.get_or_create_shared_state(StepLines).by_step
+
+
+def _has_recorded(cluster: Cluster, event_id: int) -> bool:
+    return cluster.recorder is not None and cluster.recorder.next_id > event_id
+
+
+def _first_events(cluster: Cluster, last_id: int) -> list[bytes]:
+    lines = () if cluster.recorder is None else cluster.recorder.lines()
+    return list(islice(lines, 1, last_id + 2))  # the header comes first
 
 
 def locate_steps(run: RunResult, events: Sequence[Event]) -> dict[int, Location]:
