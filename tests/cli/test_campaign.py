@@ -87,7 +87,7 @@ def test_a_pass_leaves_the_assumed_file_to_verbose_but_keeps_its_caveats(alone: 
     full = alone("short.yaml", "--num-seeds", 2, "--out", "out", "--resume", "--verbose")
     assert brief.exit_code == 0
     assert "duration: " in full.stdout and "duration: " not in brief.stdout
-    assert "note: all seeds have the same options" in brief.stdout and "not tried: " in brief.stdout
+    assert "all seeds have the same options" in brief.stdout and "not tried: " in brief.stdout
 
 
 @pytest.mark.slow

@@ -9,7 +9,7 @@ import sys
 import pytest
 
 import splitbrain as sb
-from splitbrain.report.needed_options import needs_lines
+from splitbrain.report.needed_options import needs_lines, reported_needs
 from splitbrain.search import needed_options
 
 pytestmark = pytest.mark.slow
@@ -152,7 +152,11 @@ def test_the_default_report_has_only_strong_evidence_and_one_offer() -> None:
         {"kind": "linearizable", "needs": {"class": "Mine", "options": [members, leases, five]}},
         {"kind": "recovers", "needs": {"class": "Mine", "options": [five]}},
     ]
-    assert [*needs_lines(failures, is_brief=True)] == [
+    assert reported_needs(failures) == [
         'In this scenario, the failure "linearizable" needs learners and lease reads.',
         "If Mine does not support learners, fuzz it with --set draw.membership=off",
     ]
+    verbose = reported_needs(failures, verbose=True)
+    assert verbose[:2] == reported_needs(failures) and "probably needs five nodes" in " ".join(
+        verbose
+    )

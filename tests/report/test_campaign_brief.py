@@ -9,6 +9,7 @@ import click
 import pytest
 
 import splitbrain as sb
+from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.report.campaign import report
 from splitbrain.report.campaign_brief import brief_report
@@ -294,3 +295,23 @@ def test_after_an_early_report_only_a_more_frequent_kind_is_explained(count, exp
     lines = brief_report(summary, Path("out"), explained="lost")
     headings = [line.partition(":")[0] for line in lines if line.startswith("seed ")]
     assert headings == explained_seeds
+
+
+def test_a_failure_gets_one_remedy_and_only_for_the_story_that_is_told():
+    def relaxation(path):
+        return Remark("that is by design", Kind.RELAXATION, remedy={path: "none"}).to_json()
+
+    option = {"option": "snapshots", "evidence": "strong", "off": ["snapshots=null"]}
+    rare = {"kind": "late", "count": 1, "seeds": [7], "why": "late", "run": "run 7"}
+    common = {"kind": "lost", "count": 2, "seeds": [1, 2], "why": "it is lost", "run": "run 1"}
+    common["needs"] = {"class": "Mine", "options": [option]}
+    summary = dict(sb.campaign(SMALL, seeds=1).summary, verdict="violated")
+
+    summary["failures"] = [common, rare | {"relaxation": relaxation("rare")}]
+    assert text_of(summary).count("--set") == 1 and "--set snapshots=null" in text_of(summary)
+    assert "--set rare=none" in " ".join(report(summary, Path("out")))
+
+    common["relaxation"] = relaxation("common")
+    story, _, rest = text_of(summary).partition("VIOLATED")
+    assert "it is lost" in story and "--set" not in story
+    assert rest.count("--set") == 1 and "if that is by design: --set common=none" in rest

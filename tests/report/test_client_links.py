@@ -27,7 +27,7 @@ def test_note_appears_exactly_when_clients_bypass_the_link(tmp_path, extra, bypa
     printed = CliRunner().invoke(main, ["run", str(file), "--no-trace", "-o", str(out)]).output
     metrics = json.loads((out / "result.json").read_bytes())["metrics"]
     assert metrics["operations"]["latency_us"]["max"] == (2_000 if bypassed else 100_000)
-    assert ("clients:  lossless 1ms links" in printed) == bypassed
+    assert ("clients have lossless 1ms links" in printed) == bypassed
     options = ["--num-seeds", "1", "--workers", "1", "-o", str(tmp_path / "campaign")]
     printed = CliRunner().invoke(main, ["campaign", str(file), *options]).output
-    assert ("clients:  lossless 1ms links" in printed) == bypassed
+    assert ("clients have lossless 1ms links" in printed) == bypassed

@@ -24,7 +24,7 @@ from splitbrain._api.errors import ArgumentError, NoFailureError
 from splitbrain._api.importable_names import interactive_code
 from splitbrain._api.loading import dotted, load_with, without_class
 from splitbrain._api.multi_run_results import BatchResult
-from splitbrain.report.campaign_brief import findings, scenario_lines
+from splitbrain.report.campaign_brief import findings
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.needed_options import needs_lines
 from splitbrain.scenarios.checks.violation_kinds import SeedsByKind, current_kind
@@ -135,7 +135,7 @@ class CampaignResult(BatchResult):
         return unstyle("\n".join(self._report_lines()))
 
     def _report_lines(self) -> Iterator[str]:
-        return findings(self.summary, scenario_lines(self.scenario, self.summary))
+        return findings(self.summary, self.scenario)
 
 
 def campaign(

@@ -19,8 +19,10 @@ import msgspec
 
 from splitbrain._api.campaign_failures import campaign_failures
 from splitbrain._api.errors import ArgumentError
+from splitbrain._runtime.loaded_sources import has_changed
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.process.edited_files import own_files
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.runs.manifest import lock_folder
 from splitbrain.search.campaign.campaign import SEED_S, Campaign, CampaignError
@@ -81,7 +83,8 @@ def _is_unchanged(folder: Path, scenario: Scenario) -> bool:
     campaign = Campaign(scenario, (), stored.get("metrics", True))
     if stored != json.loads(json.dumps(campaign.identity)):
         return False
-    return not (campaign.changed_files() or StoredInputs(folder).changed())
+    is_edited = any(map(has_changed, own_files(scenario.kinds.classes)))
+    return not (is_edited or StoredInputs(folder).changed())
 
 
 def _completed(

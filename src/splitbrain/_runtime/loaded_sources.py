@@ -77,13 +77,8 @@ def source_lines(function: FunctionType) -> list[str]:
     return linecache.getlines(file, function.__globals__)
 
 
-def changed_files(classes: Iterable[type]) -> list[str]:
-    """Return the files of these classes that no longer have the text that was loaded."""
-    files = (getattr(sys.modules.get(cls.__module__), "__file__", "") for cls in classes)
-    return [file for file in dict.fromkeys(files) if _has_changed(file)]
-
-
-def _has_changed(file: str) -> bool:
+def has_changed(file: str) -> bool:
+    """Return whether a file no longer has the text that was loaded."""
     known = _SOURCES_BY_FILE.get(file)
     if known is None or known.lines == []:
         return False

@@ -11,8 +11,9 @@ A remark is a detail unless its author gives it another kind, so a new one lengt
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import asdict, dataclass, field
 from enum import Enum, auto
+from typing import Any
 
 from splitbrain._runtime import shell
 from splitbrain._runtime.text import join_with_and
@@ -69,6 +70,16 @@ class Remark:
         """Append the remark to a text, as a sentence of its own."""
         sentence = str(self)
         return f"{text}. {sentence[0].upper()}{sentence[1:]}"
+
+    def to_json(self) -> dict[str, Any]:
+        """Return the fields that are not empty, for a campaign's rows and summary."""
+        fields = {**asdict(self), "kind": self.kind.name.lower()}
+        return {name: value for name, value in fields.items() if value}
+
+    @classmethod
+    def from_json(cls, data: Mapping[str, Any]) -> Remark:
+        """Read the result of `to_json`."""
+        return cls(**{**data, "kind": Kind[data["kind"].upper()]})
 
     def __str__(self) -> str:
         if self.sentence:

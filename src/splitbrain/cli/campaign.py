@@ -155,9 +155,8 @@ def command(
     from splitbrain._api.campaign_steps import open_campaign
     from splitbrain._runtime.watchdog import deferred_interrupt
     from splitbrain.cli.early_report import EarlyReport
-    from splitbrain.report.assumptions import campaign_assumption_lines
     from splitbrain.report.campaign import report
-    from splitbrain.report.campaign_brief import brief_report, most_frequent, scenario_lines
+    from splitbrain.report.campaign_brief import brief_report, most_frequent
     from splitbrain.scenarios.process.command_executables import has_traced_commands
     from splitbrain.search.campaign.campaign import Stop, plan_campaign
     from splitbrain.search.campaign.campaign_directory import IDENTITY, claim_folder
@@ -224,13 +223,9 @@ def command(
             folder.finish()
         raise
     with deferred_interrupt():  # the report is only a moment away
-        notes = scenario_lines(campaign.scenario, summary)
-        options: dict[str, Any] = {"metrics": not no_metrics, "explained": early.kind}
-        if verbose:
-            details = campaign_assumption_lines(campaign.scenario, summary, is_brief=False)
-            lines = report(summary, path, notes, details=details, **options)
-        else:
-            lines = brief_report(summary, path, notes, **options)
+        lines = (report if verbose else brief_report)(
+            summary, path, metrics=not no_metrics, explained=early.kind, scenario=campaign.scenario
+        )
         completion = campaign.scenario.completion
         assumed = completion.to_json() if completion else {}
         print_result(as_json, {**summary, **assumed, "folder": str(path)}, lines)

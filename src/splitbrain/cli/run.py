@@ -254,7 +254,7 @@ def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
         early_painter,
         plot_in_background,
     )
-    from splitbrain.report.needed_options import needs_lines
+    from splitbrain.report.needed_options import reported_needs
     from splitbrain.report.run_brief import brief_report, next_commands, plot_lines
     from splitbrain.report.run_summary import last_lines, location_lines, report, speed
     from splitbrain.scenarios.checks.violation_kinds import failures
@@ -279,7 +279,7 @@ def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
         except RunStopped as stopped:
             stored = store_stopped(stopped, folder, settings)
             needs = failed.find_needs(scenario) if failed else {}
-            stopped.advice = [*needs_lines([needs])]
+            stopped.advice = reported_needs([needs], verbose=verbose)
             if settings.as_json:
                 _print_error_as_json(scenario, seeds[0], stopped.__cause__, stored, needs)
             raise
@@ -298,8 +298,8 @@ def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
             result = store_run(run, folder, view=not settings.no_trace)
         needs = failed.find_needs(scenario) if failed else {}
         if not settings.as_json:
-            if needs:
-                _print_footer(["", *needs_lines([needs])])
+            if needed := reported_needs([needs], verbose=verbose):
+                _print_footer(["", *needed])
             _print_footer(
                 [*next_commands(result, run), *(location_lines(result) if verbose else ())]
             )
@@ -422,9 +422,11 @@ def _run_each(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
     """
     from splitbrain._api.single_run import new_run_folder
     from splitbrain.cli.failed_run import FailedRun
+    from splitbrain.report.client_links import client_links
     from splitbrain.report.seeds_summary import seeds_summary
     from splitbrain.scenarios.checks.metrics import with_single_run_metrics
     from splitbrain.scenarios.checks.violation_kinds import failures
+    from splitbrain.scenarios.process.edited_files import edited_file_notes, own_files
     from splitbrain.scenarios.runs.run_directory import check_writable, runs_folder
     from splitbrain.scenarios.runs.unchecked_logs import unchecked_log_notes
     from splitbrain.search.campaign.tally import Tally, evidence_fields
@@ -492,8 +494,11 @@ def _run_each(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
         raise first_error
     tally.run_control(scenario)
     totals = tally.to_json(stopped_early=timed_out)
-    if totals["verdict"] == "ok" and (unchecked := [*unchecked_log_notes(scenario)]):
-        totals["notes"] = [*totals.get("notes", ()), *unchecked]
+    notes = [*edited_file_notes(own_files(scenario.kinds.classes))]
+    if totals["verdict"] == "ok":
+        notes += [*unchecked_log_notes(scenario), *client_links(scenario)]
+    if notes:
+        totals["notes"] = [*totals.get("notes", ()), *notes]
     counts = {name: tally.verdicts[name] for name in ("ok", "violated", "unknown")}
     shared_keys = ["verdict", "why", "notes", "caveats", "evaluated"]
     data = {

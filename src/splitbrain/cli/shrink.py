@@ -196,14 +196,14 @@ def _shrink_campaign(
 
 def _print(result: ShrinkResult, needs: Needs | None, as_json: bool, verbose: bool) -> None:
     from splitbrain.report.assumptions import supposition_lines
-    from splitbrain.report.needed_options import needs_lines
+    from splitbrain.report.needed_options import reported_needs
     from splitbrain.search.shrinking.output import import_paths
 
     report = _full_report if verbose else _brief_report
     commands = _next_commands(result, import_paths(result.raw, Path()))
     lines = chain(supposition_lines(result.supposition), report(result), commands)
-    if needs is not None:
-        lines = chain(lines, [""], needs_lines([{"needs": needs}]))
+    if needs is not None and (needed := reported_needs([{"needs": needs}], verbose=verbose)):
+        lines = chain(lines, [""], needed)
     print_result(as_json, _data(result, needs), lines)
     if not (result.complete or as_json):
         note(f"budget exhausted ({result.stopped_by}); repeat with a larger --runs or --time")

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import textwrap
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import replace
 from typing import Any
 
 from splitbrain._runtime.remarks import Kind, Remark, of_kind
@@ -31,7 +30,9 @@ def assumption_remarks(scenario: Scenario) -> Iterator[Remark]:
     parameters = completion.assumed.get("parameters", {})
     if added := {key: value for key, value in parameters.items() if key not in written}:
         yield Remark(f"assumed parameters: {format_flow(added)}", Kind.PREMISE)
-    yield from completion.limits
+    yield from completion.limits or (
+        Remark(omission.why, Kind.LIMIT, omission.guarantee) for omission in completion.omitted
+    )
     yield from of_kind(Kind.LIMIT, completion.notes)
 
 
@@ -43,19 +44,8 @@ def assumption_lines(scenario: Scenario, *, is_brief: bool = False) -> Iterator[
 def campaign_assumption_lines(
     scenario: Scenario, summary: Mapping[str, Any], *, is_brief: bool
 ) -> Iterator[str]:
-    """Yield the `assumption_lines`, without a note for which the summary has a better one.
-
-    The short report of a pass leaves out the assumed sections, but none of the caveats.
-    """
-    completion = scenario.completion
-    if completion is not None and "unvaried" in summary:
-        from splitbrain.scenarios.completion.transactions import SAME_OPTIONS_NOTE
-
-        others = tuple(note for note in completion.notes if note != SAME_OPTIONS_NOTE)
-        completion = replace(completion, notes=others)
-    if completion is not None and is_brief and summary["verdict"] == "ok":
-        return _caveat_lines(completion)
-    return completion_lines(completion, is_brief=is_brief)
+    """Yield the `assumption_lines`. This is kept for programs written against release 1.1."""
+    return assumption_lines(scenario, is_brief=is_brief)
 
 
 def completion_lines(completion: Completion | None, *, is_brief: bool = False) -> Iterator[str]:

@@ -7,19 +7,22 @@ from pathlib import Path
 from typing import Any
 
 from splitbrain._runtime import shell
+from splitbrain._runtime.text import pluralize
+from splitbrain.report.assumptions import assumed_section_lines
 from splitbrain.report.campaign_brief import (
     findings,
-    format_crash_damage,
     format_seeds,
     next_commands,
     not_tried_lines,
+    remarks_of,
 )
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.many_runs import evaluation_lines, warning_lines
 from splitbrain.report.metric_labels import label_with_unit
-from splitbrain.report.needed_options import needs_lines
+from splitbrain.report.needed_options import reported_needs
 from splitbrain.report.number_format import percent, statistic, unit_of
 from splitbrain.report.table import coloured, table
+from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.environments import describe_environment
 from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain.sim.units import format_duration
@@ -37,28 +40,26 @@ def report(
     *,
     metrics: bool = True,
     explained: str | None = None,
-    details: Iterable[str] = (),
+    scenario: Scenario | None = None,
 ) -> Iterator[str]:
-    """Yield every line of `brief_report`, with the details before its last command.
-
-    ``details`` are those about the scenario. The other arguments are those of `brief_report`.
-    """
-    shown = [*findings(summary, notes, explained)]
+    """Yield every line of `brief_report` for these arguments, and details before its commands."""
+    shown = [*findings(summary, scenario, explained, notes)]
     yield from shown
     if not summary["seeds"]["done"]:
         return
     yield from ("", *_totals(summary))
     yield from _failures(summary["failures"])
     remarks = [
-        *needs_lines(summary["failures"]),
+        *reported_needs(summary["failures"], verbose=True),
         *(f"unknown: {format_seeds(one, 3)}: {one['why']}" for one in summary["unknown"]),
         *_program_warnings(summary),
         *not_tried_lines(summary),
-        *details,
     ]
     said = {line.strip() for line in shown}
     if new := [line for line in remarks if line.strip() not in said]:
         yield from ("", *new)
+    yield from remarks_of(summary, scenario, explained).detail_lines()
+    yield from assumed_section_lines(None if scenario is None else scenario.completion)
     yield from evaluation_lines(summary, "seed")
     yield from _metrics(summary["metrics"])
     yield from _coverage_conditions(summary.get("situations", {}), summary["seeds"]["done"])
@@ -126,6 +127,14 @@ def _totals(summary: Mapping[str, Any]) -> Iterator[str]:
         if (role := auto.get("leader_role")) and role != "leader":
             kinds += f"; the leader's role is {role}"
         yield f"nemesis: auto, time_scale {scale}: {kinds or 'no fault fits the assumptions'}"
+
+
+def format_crash_damage(counts: Mapping[str, int]) -> str:
+    """Say how many crashes lost data, since the others do not test how a node repairs its data."""
+    crashes = pluralize(counts["crashes"], "crash", "crashes")
+    lost = counts["lost"]
+    torn = counts["torn"]
+    return f"of {crashes} of a node with a disk, {lost:,} lost data and {torn:,} tore a write"
 
 
 def _metrics(metrics: Mapping[str, Mapping[str, Any]]) -> Iterator[str]:

@@ -1,6 +1,7 @@
 """The report of a campaign, which every front end prints. `campaign` adds details to it.
 
-From the top: the heading, the story of a failure, the verdict, its limits and the next command.
+From the top: the heading, the story of a failure, the verdict, its limits, at most one remedy
+and the next command.
 """
 
 from __future__ import annotations
@@ -14,12 +15,12 @@ from typing import Any
 
 from splitbrain._runtime import shell
 from splitbrain._runtime.text import is_repetition, join_first, join_with_and, pluralize, truncate
-from splitbrain.report.assumptions import campaign_assumption_lines
-from splitbrain.report.client_links import client_links
+from splitbrain.report.campaign_remarks import campaign_remarks, has_line_to_paste
 from splitbrain.report.explanation.brief import WIDTH, counterexample_lines, first_few, wrapped
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.many_runs import labelled_lines, note_lines, warning_lines
-from splitbrain.report.needed_options import needs_lines
+from splitbrain.report.needed_options import reported_needs
+from splitbrain.report.remarks import Remarks
 from splitbrain.report.run_summary import without_module
 from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import coloured
@@ -66,14 +67,15 @@ def brief_report(
     *,
     metrics: bool = True,
     explained: str | None = None,
+    scenario: Scenario | None = None,
 ) -> Iterator[str]:
     """Yield the report for the summary of a campaign stored in ``folder``.
 
-    ``notes`` are the lines about the scenario. ``metrics`` says whether the campaign collected
-    metrics, as a continuation must too. ``explained`` is the kind of failure that
-    `first_failure_lines` has explained already.
+    ``notes`` are further lines. ``metrics`` says whether the campaign collected metrics, as a
+    continuation must too. ``explained`` is the kind of failure that `first_failure_lines` has
+    explained already. ``scenario`` adds what that leaves unchecked.
     """
-    yield from findings(summary, notes, explained)
+    yield from findings(summary, scenario, explained, notes)
     if not summary["seeds"]["done"]:
         return
     if summary["verdict"] != "ok":  # a pass is too short for paragraphs
@@ -82,7 +84,10 @@ def brief_report(
 
 
 def findings(
-    summary: Summary, notes: Iterable[str] = (), explained: str | None = None
+    summary: Summary,
+    scenario: Scenario | None = None,
+    explained: str | None = None,
+    notes: Iterable[str] = (),
 ) -> Iterator[str]:
     """Yield `brief_report` without its shell commands, as Python shows a campaign."""
     if not (done := summary["seeds"]["done"]):
@@ -101,14 +106,16 @@ def findings(
         if summary["verdict"] == "ok":
             yield from wrapped(_activity(summary), "  ")
         yield from _inconclusive_seeds(summary)
-    yield from note_lines(summary)
     yield from _warnings(summary)
+    remarks = remarks_of(summary, scenario, explained)
+    yield from remarks.lines()
+    yield from note_lines({"notes": filter(has_line_to_paste, summary.get("notes", ()))})
     yield from notes
     if summary["verdict"] == "ok":  # coverage says what a pass is worth
         for untested in _gaps(summary):
             yield from wrapped(untested, "  ")
     if failures:
-        yield from needs_lines(failures, is_brief=True)
+        yield from reported_needs(failures, may_offer=remarks.remedied is None)
     elif "same_faults" in summary:
         # More seeds would repeat the faults, so a failure rate would promise too much.
         yield describe_same_faults(summary)
@@ -116,11 +123,15 @@ def findings(
         # The upper end of the 95 % interval of the share of failing seeds.
         share = 100 * summary["failing"]["interval"]["high"]
         yield f"A bug that shows in fewer than {share:.2g}% of seeds may have been missed."
+    yield from remarks.remedy_lines()
 
 
-def scenario_lines(scenario: Scenario, summary: Summary) -> list[str]:
-    """Return what the scenario leaves unchecked, for the ``notes`` of a report."""
-    return [*client_links(scenario), *campaign_assumption_lines(scenario, summary, is_brief=True)]
+def remarks_of(summary: Summary, scenario: Scenario | None, explained: str | None) -> Remarks:
+    """Return the remarks of `findings`."""
+    told = [] if explained is None else [explained]
+    if summary["failures"]:
+        told.append(most_frequent(summary["failures"], explained)["kind"])
+    return campaign_remarks(summary, scenario, told)
 
 
 def next_commands(
@@ -312,7 +323,7 @@ def _gaps(summary: Summary) -> Iterator[str]:
         yield f"messages, timers and calls that never occurred: {_names(events, _MAX_UNREACHED)}"
     damage = coverage.get("crash_damage")
     if damage and not damage["lost"]:
-        yield format_crash_damage(damage)
+        yield f"no data on a disk was lost in {pluralize(damage['crashes'], 'crash', 'crashes')}"
 
 
 def _unseen_events(coverage: Summary) -> list[str]:
@@ -362,11 +373,3 @@ def format_seeds(group: Summary, limit: int) -> str:
     more = ", …" if group["count"] > limit else ""
     listed = ", ".join(map(str, group["seeds"][:limit]))
     return f"{pluralize(group['count'], 'seed')} ({listed}{more})"
-
-
-def format_crash_damage(counts: Mapping[str, int]) -> str:
-    """Say how many crashes lost data, since the others do not test how a node repairs its data."""
-    crashes = pluralize(counts["crashes"], "crash", "crashes")
-    lost = counts["lost"]
-    torn = counts["torn"]
-    return f"of {crashes} of a node with a disk, {lost:,} lost data and {torn:,} tore a write"

@@ -15,14 +15,32 @@ Failure = Mapping[str, Any]
 _MAX_FINDINGS = 3
 
 
-def needs_lines(failures: Sequence[Failure], *, is_brief: bool = False) -> Iterator[str]:
-    """Yield what the failures need, and then the settings that switch each option off.
+def reported_needs(
+    failures: Sequence[Failure], *, verbose: bool = False, may_offer: bool = True
+) -> list[str]:
+    """Return a report's part of `needs_lines`: the strong evidence, and the first of the settings.
 
-    Weak evidence often points away from the bug, so ``is_brief`` leaves it out. It also keeps only
-    the first of the settings.
+    Weak evidence often points away from the bug, so only ``verbose`` adds it. A report that has
+    another remedy passes ``may_offer=False``.
     """
-    if is_brief:
-        failures = [*map(_without_weak_evidence, failures)]
+    strong = [*map(_without_weak_evidence, failures)]
+    lines = [*_findings(strong)]
+    if may_offer:
+        lines += [*_offers(strong)][:1]
+    if verbose:
+        if (all_findings := [*_findings(failures)]) != [*_findings(strong)]:
+            lines += all_findings
+        lines += [offer for offer in _offers(failures) if offer not in lines]
+    return lines
+
+
+def needs_lines(failures: Sequence[Failure]) -> Iterator[str]:
+    """Yield what the failures need, and then the settings that switch each option off."""
+    yield from _findings(failures)
+    yield from _offers(failures)
+
+
+def _findings(failures: Sequence[Failure]) -> Iterator[str]:
     by_finding: dict[str, list[Failure]] = {}
     for failure in failures:
         if "needs" in failure:
@@ -30,8 +48,6 @@ def needs_lines(failures: Sequence[Failure], *, is_brief: bool = False) -> Itera
     for finding, alike in [*by_finding.items()][:_MAX_FINDINGS]:
         # The other settings of this scenario may be all that hides the bug without the option.
         yield from wrapped(f"In this scenario, {_subject(alike, len(failures))} {finding}.")
-    offers = [*_offers([failure["needs"] for failure in failures if "needs" in failure])]
-    yield from offers[:1] if is_brief else offers
 
 
 def _without_weak_evidence(failure: Failure) -> Failure:
@@ -58,8 +74,9 @@ def _finding(needs: Mapping[str, Any]) -> str:
     return ", and ".join(clauses)
 
 
-def _offers(all_needs: Sequence[Mapping[str, Any]]) -> Iterator[str]:
+def _offers(failures: Sequence[Failure]) -> Iterator[str]:
     """Yield at most one offer for each setting, so that all of them can be pasted together."""
+    all_needs = [failure["needs"] for failure in failures if "needs" in failure]
     offered: set[str] = set()
     # A failure that needs several options also ends without another of them, so it comes last.
     for needs in sorted(all_needs, key=lambda one: 1 if one.get("any") else len(one["options"])):

@@ -22,6 +22,7 @@ from splitbrain.scenarios.checks.failed_operations import has_succeeded
 from splitbrain.scenarios.checks.failure_detectors import describe_unmonitored
 from splitbrain.scenarios.checks.histories import operations_of
 from splitbrain.scenarios.checks.violation_kinds import failures
+from splitbrain.scenarios.process.edited_files import edited_file_notes, own_files
 from splitbrain.sim.check import commit
 from splitbrain.sim.check.evidence import untested_required_rules
 from splitbrain.sim.check.result import Ok, Unknown
@@ -49,6 +50,7 @@ def remarks_on(run: RunResult) -> Iterator[Remark]:
     yield from of_kind(Kind.WARNING, run.override_guesses)
     yield from run.setup_remarks or of_kind(Kind.WARNING, run.setup_warnings)
     yield from _notes(run)
+    yield from of_kind(Kind.PREMISE, edited_file_notes(own_files(run.scenario.kinds.classes)))
     yield from (violation.relaxation for _, violation in failures(run)[:1] if violation.relaxation)
     yield from _untested(run)
     yield from _skipped(run)

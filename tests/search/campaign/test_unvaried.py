@@ -11,8 +11,6 @@ import splitbrain as sb
 from splitbrain.protocols.commit.two_phase import TwoPhaseCommit
 from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.protocols.dissemination.rumor import RumorMongering
-from splitbrain.report.assumptions import campaign_assumption_lines
-from splitbrain.report.campaign_brief import brief_report
 
 pytestmark = pytest.mark.moderate
 
@@ -92,8 +90,7 @@ def test_only_a_subclass_that_passes_auto_checks_gets_the_note(keys, passes):
 )
 def test_two_phase_commit_gets_one_note_about_its_options(protocol, command):
     result = sb.campaign({"protocol": protocol, "nemesis": "auto", "checks": "auto"}, 2)
-    assumed = campaign_assumption_lines(result.scenario, result.summary, is_brief=True)
-    report = " ".join(" ".join(brief_report(result.summary, Path(), assumed)).split())
+    report = " ".join(str(result).split())
     assert report.count("the same options") == 1
     assert command in report
 

@@ -109,10 +109,11 @@ def test_a_crash_that_release_0_6_pickled_has_neither_key():
 def test_a_campaign_counts_the_crashes_that_lost_data(fault, crash, lost, torn):
     summary = sb.campaign(load(fault, crash=crash), seeds=3, workers=1).summary
     assert summary["coverage"]["crash_damage"] == {"crashes": 3, "lost": lost, "torn": torn}
+    full = " ".join(report(summary, Path("out")))
+    assert f"3 crashes of a node with a disk, {lost} lost data and {torn} tore a write" in full
     # The short report mentions the damage only if its absence qualifies the pass.
-    for render in (report,) if lost else (report, brief_report):
-        text = " ".join(" ".join(render(summary, Path("out"))).split())
-        assert f"3 crashes of a node with a disk, {lost} lost data and {torn} tore a write" in text
+    brief = " ".join(brief_report(summary, Path("out")))
+    assert ("no data on a disk was lost in 3 crashes" in brief) == (lost == 0)
 
 
 @sb.timer

@@ -4,18 +4,15 @@ from __future__ import annotations
 
 import hashlib
 import json
-import os
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime import hash_seed
-from splitbrain._runtime.loaded_sources import changed_files
 from splitbrain._version import __version__
 from splitbrain.scenarios.auto.generator import AutoNemesis, auto_settings
 from splitbrain.scenarios.model import AUTO, Scenario
-from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.process.command_executables import describe_executables
 from splitbrain.scenarios.runs.code_digest import code_digest, modules_named
 from splitbrain.search.campaign.coverage import declared_coverage, own_handlers
@@ -86,11 +83,6 @@ class Campaign:
         draw = self.scenario.draw
         has_pilot = isinstance(draw, AutoNemesis) and draw.has_pilot
         return auto_settings(self.scenario).to_json() if has_pilot else None
-
-    def changed_files(self) -> list[str]:
-        """Return the files of the user's classes that were edited after they had been loaded."""
-        own = (one for cls in self.scenario.kinds.classes for one in under_test(cls).own_classes)
-        return [os.path.basename(file) for file in changed_files(own)]
 
     def job(self) -> SeedJob:
         """Create the picklable job that a worker calls for each seed."""

@@ -9,6 +9,7 @@ never evaluated was not tested. ``started_in`` is the path from the campaign's f
 directory in which it was started, and ``auto_nemesis`` has what ``nemesis: auto`` chose. If
 nothing generates faults, ``same_faults`` is the number of listed faults, which every seed had.
 If a subclass passed ``checks: auto``, ``unvaried`` says what else all seeds had in common.
+``remarks`` has those ``notes`` as records that a report may shorten or leave to ``--verbose``.
 In ``coverage``, ``own_never_handled`` is the user's own part of ``never_handled``.
 """
 
@@ -21,6 +22,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime import shell
+from splitbrain.scenarios.process.edited_files import edited_file_notes, own_files
 from splitbrain.scenarios.runs.derived_bound_notes import derived_bound_remarks
 from splitbrain.scenarios.runs.fitting_record import fitting_remarks
 from splitbrain.scenarios.runs.unchecked_logs import unchecked_log_notes
@@ -97,21 +99,21 @@ def summarise(
     if summary["verdict"] == "ok":
         notes += unchecked_log_notes(campaign.scenario)
         notes += weaker_check_notes(campaign.scenario)
-    notes += (
-        f"{file} has changed since it was loaded; run the campaign again to test it as it is now"
-        for file in campaign.changed_files()
-    )
+    notes += edited_file_notes(own_files(campaign.scenario.kinds.classes))
     examples = (kind["first"] for kind in totals.failures.values())
     violations = (
         (one["check"], one["rule"])
         for one in examples
         if "rule" in one and not one.get("is_discarded")
     )
-    notes += map(str, derived_bound_remarks(campaign.scenario, violations))
+    remarks = [*derived_bound_remarks(campaign.scenario, violations)]
     if has_lasting_crash and summary["verdict"] == "ok":
         notes += undemanded_service_notes(campaign.scenario)
     failed_checks = (kind["first"].get("check", "") for kind in totals.failures.values())
-    notes += map(str, fitting_remarks(campaign.scenario, failed_checks))
+    remarks += fitting_remarks(campaign.scenario, failed_checks)
+    notes += map(str, remarks)
+    if remarks := [*tally.remarks(), *remarks]:
+        summary["remarks"] = [remark.to_json() for remark in remarks]
     notes += switch_off_notes(campaign.scenario, control)
     if unvaried := unvaried_settings(campaign.scenario, summary):
         summary["unvaried"] = unvaried
@@ -232,7 +234,7 @@ def _kind(
             )
     return {
         "kind": kind,
-        **{key: first[key] for key in ("check", "rule") if key in first},
+        **{key: first[key] for key in ("check", "rule", "relaxation") if key in first},
         **_share(len(seeds), runs),
         "seeds": list(seeds[:MAX_LISTED_SEEDS]),
         "why": first["why"],

@@ -20,7 +20,9 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from splitbrain._version import __version__
+from splitbrain.report.client_links import client_links
 from splitbrain.scenarios.model import AUTO, ENDS_EARLY
+from splitbrain.scenarios.process.edited_files import own_files
 from splitbrain.scenarios.reading.data_files import inline_data_files
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.reading.graphs import names_graph
@@ -99,7 +101,8 @@ class Sweep:
 
     ``faults`` describes the faults of its runs, for reports. For plots, ``fault_nouns`` has the
     noun of each entry of the scenario's ``faults``, ``settings`` describes the settings that all
-    runs share, and ``link`` those of the link among them.
+    runs share, and ``link`` those of the link among them. ``own_files`` define the user's classes,
+    and ``notes`` say what the scenarios of its points leave untested.
     """
 
     name: str
@@ -112,6 +115,8 @@ class Sweep:
     fault_nouns: tuple[str, ...] = ()
     link: str = ""
     settings: str = ""
+    own_files: tuple[str, ...] = field(default=(), compare=False)
+    notes: tuple[str, ...] = field(default=(), compare=False)
 
     def jobs(self) -> Iterator[Job]:
         """Iterate over all combinations of settings and seeds. Later settings vary faster."""
@@ -223,6 +228,8 @@ def sweep_of(
     _check(sweep)
     points: dict[str, Scenario] = {}
     descriptions = []
+    files: list[str] = []
+    notes: list[str] = []
     shared: list[Setting] | None = None
     needs_common_duration = scenario.completion is not None or "checks" in dict(vary)
     jobs_of_first_seed = map(sweep.job, range(0, len(sweep), len(chosen)))
@@ -230,6 +237,8 @@ def sweep_of(
         if progress is not None:
             progress(sweep, n_loaded)
         point = _scenario(sweep, job)
+        files += own_files(point.kinds.classes)
+        notes += client_links(point)
         if needs_common_duration:
             points[format_settings(job.settings)] = point
         # A pilot runs the user's code, so it is left to the workers.
@@ -248,6 +257,8 @@ def sweep_of(
         fault_nouns=_fault_nouns(scenario),
         link=describe_section(shared or (), "link"),
         settings=describe_settings(shared or ()),
+        own_files=tuple(dict.fromkeys(files)),
+        notes=tuple(dict.fromkeys(notes)),
     )
 
 

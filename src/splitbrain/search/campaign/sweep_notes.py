@@ -12,6 +12,7 @@ from typing import Any
 
 from splitbrain._runtime.text import join_first, join_with_and
 from splitbrain.report.number_format import duration
+from splitbrain.scenarios.process.edited_files import edited_file_notes
 from splitbrain.scenarios.reading.overrides import format_setting, format_settings
 from splitbrain.search.campaign.sweep import Sweep
 from splitbrain.search.campaign.sweep_metrics import values_by_key
@@ -21,8 +22,14 @@ _MAX_LISTED = 5
 
 
 def sweep_notes(sweep: Sweep, rows: Sequence[Row]) -> list[str]:
-    """Return a sentence for each setting that has no effect or distorts, and for short runs."""
-    return [*_ineffective_settings(sweep, rows), *_short_runs(rows), *_unaligned_cycles(sweep)]
+    """Return the notes, such as on a setting that has no effect or distorts, and on short runs."""
+    return [
+        *_ineffective_settings(sweep, rows),
+        *_short_runs(rows),
+        *_unaligned_cycles(sweep),
+        *sweep.notes,
+        *edited_file_notes(sweep.own_files),
+    ]
 
 
 def _unaligned_cycles(sweep: Sweep) -> Iterator[str]:

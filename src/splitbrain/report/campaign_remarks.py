@@ -1,0 +1,55 @@
+"""Collects the remarks on a campaign, from its summary and its scenario."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from typing import Any
+
+from splitbrain._runtime.remarks import Kind, Remark
+from splitbrain.report.assumptions import assumption_remarks
+from splitbrain.report.client_links import client_link_remarks
+from splitbrain.report.remarks import Remarks
+from splitbrain.scenarios.completion.transactions import SAME_OPTIONS_NOTE
+from splitbrain.scenarios.model import Scenario
+
+Summary = Mapping[str, Any]
+
+
+def campaign_remarks(summary: Summary, scenario: Scenario | None, told: Sequence[str]) -> Remarks:
+    """Return the remarks. ``told`` has the kinds of failure whose stories the report tells."""
+    remarks = [*_relaxations(summary["failures"], told), *_notes(summary)]
+    if scenario is not None:
+        remarks += [*assumption_remarks(scenario), *client_link_remarks(scenario)]
+    if "unvaried" in summary:  # its note says more
+        remarks = [remark for remark in remarks if remark.reason != SAME_OPTIONS_NOTE]
+    if summary["verdict"] == "unknown":
+        # There is no pass to limit, and the run of an inconclusive seed has its own remedy.
+        remarks = [_as_detail(one) if one.kind is Kind.LIMIT else one for one in remarks]
+    return Remarks("violated" if summary["failures"] else summary["verdict"], remarks)
+
+
+def has_line_to_paste(note: str) -> bool:
+    """Return whether a note ends with a command or a setting, which must not be wrapped."""
+    return "\n" in note
+
+
+def _notes(summary: Summary) -> Iterator[Remark]:
+    """Yield the record of each note. A note without one is shown under any verdict."""
+    records = {str(remark): remark for remark in map(Remark.from_json, summary.get("remarks", ()))}
+    for note in summary.get("notes", ()):
+        if note != summary.get("why") and not has_line_to_paste(note):
+            yield records.get(note, Remark(note, Kind.PREMISE))
+
+
+def _relaxations(failures: Sequence[Summary], told: Sequence[str]) -> Iterator[Remark]:
+    """Yield how to relax each violated check. Without its story, nobody could decide on that."""
+    for failure in failures:
+        if "relaxation" in failure:
+            remark = Remark.from_json(failure["relaxation"])
+            yield remark if failure["kind"] in told else _as_detail(remark)
+
+
+def _as_detail(remark: Remark) -> Remark:
+    sentence = str(remark) if remark.kind is Kind.RELAXATION else remark.sentence
+    return replace(remark, kind=Kind.DETAIL, sentence=sentence)
