@@ -12,7 +12,11 @@ import splitbrain as sb
 from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.report.campaign import report
-from splitbrain.report.campaign_brief import brief_report
+from splitbrain.report.campaign_brief import (
+    brief_report,
+    first_failure_heading,
+    first_failure_lines,
+)
 from splitbrain.search.campaign.tally import Tally
 
 pytestmark = pytest.mark.moderate
@@ -315,3 +319,11 @@ def test_a_failure_gets_one_remedy_and_only_for_the_story_that_is_told():
     story, _, rest = text_of(summary).partition("VIOLATED")
     assert "it is lost" in story and "--set" not in story
     assert rest.count("--set") == 1 and "if that is by design: --set common=none" in rest
+
+
+def test_the_first_failure_does_not_repeat_its_heading():
+    (failure,) = sb.campaign("mistake-never-trusts-again", seeds=1).summary["failures"]
+    lines = [*first_failure_heading(failure), *first_failure_lines(failure)]
+    text = " ".join(" ".join(lines).split())
+    assert text.count(failure["explanation"]["happened"]) == 1
+    assert text.count(failure["explanation"]["property"]) == 1

@@ -15,11 +15,12 @@ from typing import Any
 
 from splitbrain._runtime import shell
 from splitbrain._runtime.text import is_repetition, join_first, join_with_and, pluralize, truncate
-from splitbrain.report.campaign_remarks import campaign_remarks, has_line_to_paste
-from splitbrain.report.explanation.brief import WIDTH, counterexample_lines, first_few, wrapped
+from splitbrain.report.campaign_remarks import campaign_remarks, has_line_to_paste, shows_limits
+from splitbrain.report.explanation.brief import WIDTH, cause_lines, first_few, story_lines, wrapped
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.many_runs import labelled_lines, note_lines, warning_lines
 from splitbrain.report.needed_options import reported_needs
+from splitbrain.report.number_format import format_timestamp
 from splitbrain.report.remarks import Remarks
 from splitbrain.report.run_summary import without_module
 from splitbrain.report.sanitize import one_line
@@ -111,7 +112,7 @@ def findings(
     yield from remarks.lines()
     yield from note_lines({"notes": filter(has_line_to_paste, summary.get("notes", ()))})
     yield from notes
-    if summary["verdict"] == "ok":  # coverage says what a pass is worth
+    if shows_limits(summary):
         for untested in _gaps(summary):
             yield from wrapped(untested, "  ")
     if failures:
@@ -176,7 +177,7 @@ def first_failure_heading(failure: Summary) -> list[str]:
 
 def first_failure_lines(failure: Summary) -> Iterator[str]:
     """Yield the explanation of a campaign's first failure, and the command that repeats it."""
-    yield from _story(failure)
+    yield from _story(failure, said=" ".join(" ".join(first_failure_heading(failure)).split()))
     yield ""
     yield _repeat_line(failure)
 
@@ -252,11 +253,20 @@ def _unit(check: str, rule: str) -> str:
     return next(units, f"instances of {without_module(rule)}")
 
 
-def _story(failure: Summary) -> Iterator[str]:
-    """Yield what happened in the first seed of a kind of failure, and its cause."""
+def _story(failure: Summary, said: str = "") -> Iterator[str]:
+    """Yield what happened in the first seed of a kind of failure, and its cause.
+
+    What the heading has ``said`` already is left out.
+    """
     heading = f"seed {failure['seeds'][0]}"
     if explanation := failure.get("explanation"):
-        yield from counterexample_lines(heading, Explanation.from_json(explanation))
+        found = Explanation.from_json(explanation)
+        if found.property not in said:
+            yield from wrapped(f"{heading} violates: {found.property}")
+        yield from story_lines(found)
+        if found.happened not in said:
+            yield from wrapped(f"At {format_timestamp(found.time_us)}: {found.happened}", "  ")
+        yield from cause_lines(found)
     else:
         yield from wrapped(f"{heading}: {failure['why']}")
     if not (explanation and explanation.get("frames")):

@@ -23,10 +23,18 @@ def campaign_remarks(summary: Summary, scenario: Scenario | None, told: Sequence
         remarks += [*assumption_remarks(scenario), *client_link_remarks(scenario)]
     if "unvaried" in summary:  # its note says more
         remarks = [remark for remark in remarks if remark.reason != SAME_OPTIONS_NOTE]
-    if summary["verdict"] == "unknown":
-        # There is no pass to limit, and the run of an inconclusive seed has its own remedy.
+    if not shows_limits(summary):
         remarks = [_as_detail(one) if one.kind is Kind.LIMIT else one for one in remarks]
     return Remarks("violated" if summary["failures"] else summary["verdict"], remarks)
+
+
+def shows_limits(summary: Summary) -> bool:
+    """Return whether the default report says what the seeds left untested.
+
+    That does not help with a failure, nor if a warning explains why the campaign is inconclusive.
+    """
+    is_explained = summary["verdict"] == "unknown" and summary.get("warnings")
+    return not (summary["failures"] or is_explained)
 
 
 def has_line_to_paste(note: str) -> bool:
