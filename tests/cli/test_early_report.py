@@ -180,5 +180,7 @@ def test_a_bug_of_raft_is_explained_before_ten_more_seeds_finish(splitbrain, mon
     monkeypatch.setattr(Folder, "keep", interrupt_after_a_failure)
     done = splitbrain("fuzz", "fuzz-raft", "--mistake", "votes-twice", "--workers", 1)
     early, _, _ = done.stdout.partition("Ctrl-C")
-    assert done.exit_code == 130 and " violates: " in early and "repeat: " in early
+    assert (
+        done.exit_code == 130 and " x replicated-log is violated" in early and "repeat: " in early
+    )
     assert early != done.stdout

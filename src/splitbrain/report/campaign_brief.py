@@ -178,7 +178,6 @@ def first_failure_heading(failure: Summary) -> list[str]:
 def first_failure_lines(failure: Summary) -> Iterator[str]:
     """Yield the explanation of a campaign's first failure, and the command that repeats it."""
     yield from _story(failure, said=" ".join(" ".join(first_failure_heading(failure)).split()))
-    yield ""
     yield _repeat_line(failure)
 
 
