@@ -243,7 +243,7 @@ def test_message_and_folder_name_the_seed_that_failed(reports):
 @pytest.mark.slow
 @pytest.mark.parametrize("name", MACHINES)
 def test_state_machine_shows_the_steps_and_their_handler(reports, name):
-    assert re.search(r"count.*2.* mine\.py:\d+", reports[name][1])
+    assert re.search(r"count.*2.*\[mine\.py:\d+\]", reports[name][1])
 
 
 @pytest.mark.slow

@@ -1,7 +1,9 @@
 """The story of a failure is true to the trace, and has what a reader needs to see the cause."""
 
+import asyncio
 import random
 import re
+from dataclasses import replace
 
 import click
 import pytest
@@ -13,6 +15,7 @@ from splitbrain.report.explanation import explain
 from splitbrain.report.explanation.brief import cause_lines, story_lines, violation_lines
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.explanation.story import story_of
+from splitbrain.testing.messages import violation_message
 
 pytestmark = pytest.mark.moderate
 
@@ -132,6 +135,34 @@ def test_a_proven_cause_keeps_the_snapshot_that_it_needs():
 def test_a_proven_cause_keeps_the_lost_field_that_its_statement_uses():
     found = aimed_at("VotesRightAfterRestart")
     assert "n2 crashes; loses promised=True" in words(story_lines(found))
+
+
+ERROR = f"ERROR cannot open the log {'after several attempts ' * 6}because it is locked"
+
+
+async def logs_an_error():
+    print(ERROR)
+    await asyncio.sleep(0.1)
+    raise SystemExit(3)
+
+
+def test_a_logged_error_is_whole_in_its_step_and_in_the_last_output():
+    found = explain(sb.run({"protocol": logs_an_error, "nodes": 1, "duration": "1s"}, raises=False))
+    assert ERROR in words(story_lines(found))
+    assert ERROR in words(cause_lines(found))
+
+
+def test_without_reruns_a_few_faults_that_affected_no_step_are_still_spelled_out():
+    pauses = [{"at": f"{second}s", "for": "10ms", "pause": "n4"} for second in (0.1, 0.2, 2, 3)]
+    story = words(story_lines(explain(lost_decision(*pauses), rerun=False)))
+    assert story.count("n4 pauses") == 4
+
+
+def test_a_failed_test_names_the_environment_of_its_seed():
+    run = lost_decision()
+    drawn = replace(run, scenario=replace(run.scenario, environment=("idle",)))
+    assert violation_message(drawn).count("\nenvironment: idle") == 1
+    assert "environment:" not in violation_message(run)
 
 
 @pytest.mark.slow

@@ -24,7 +24,7 @@ from splitbrain.report.explanation.steps import StepWriter
 from splitbrain.report.explanation.values import Detail
 from splitbrain.sim.trace.validate import STEPS, WIRE
 
-_SHORT_LABEL = 48  # a user's message of this length is shown with its collections
+_SHORT_LABEL = 48  # a message of this length is worth its fields in any step
 
 
 def with_gists(
@@ -58,7 +58,9 @@ def _around_cause(
         if step.event == departure.event:  # the departure's own lines have its other effects
             changes = effects.changes_of(checked) if step.witness else []
             gist = tuple(change for change in changes if change not in departure.did)
-            yield replace(step, gist=gist, gist_label="" if departure.bundled_class else step.label)
+            # A user's own message may have its point in a collection, such as a ballot.
+            label = step.label if departure.parent_class else ""
+            yield replace(step, gist=gist, gist_label=label)
         elif step.kind == "crash":
             if step.nodes[0] in involved and (lost := effects.changes_of(in_statement)):
                 yield replace(step, gist=tuple(lost))
@@ -93,6 +95,9 @@ def _as_evidence(
             changes = effects.changes_of(witness.fields) or effects.main_changes()[:1]
             changes = changes or _removals(step)
             gist = [*changes, *_outputs(step, is_terse=True)]
+            bare_label, flat_label = step.short_labels
+            if not step.witness and len(flat_label) > _SHORT_LABEL:
+                label = bare_label
         else:
             detail: Detail = "full" if step.witness else "flat"
             changes = [*effects.changes_of(witness.fields, detail), *effects.main_changes(detail)]
@@ -157,5 +162,7 @@ def _outputs(step: Step, *, is_terse: bool) -> Iterator[str]:
             continue
         if not is_terse and (step.witness or effect.essential):
             yield effect.forms[-1]
+        elif is_terse and effect.kind == "sends" and len(effect.flat) > 2 * _SHORT_LABEL:
+            yield effect.forms[1]  # without the fields, which the delivery shows
         else:
             yield effect.flat

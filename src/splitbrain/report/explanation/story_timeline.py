@@ -44,7 +44,9 @@ def with_timeline(
     causes = _faults_behind(facts, events)
     faults = [fact for fact in causes if not _are_all(causes[fact], witness.trials.needless)]
     unblamed = [fact for fact in faults if causes[fact].isdisjoint(blamed) and causes[fact]]
-    counted = unblamed if len(unblamed) > _MAX_UNBLAMED else []
+    # A fault that affected no step may still be the cause, unless that is known to be in the code.
+    has_room = len(faults) <= _MAX_FAULTS and not has_proven_cause(explanation)
+    counted = [] if has_room or len(unblamed) <= _MAX_UNBLAMED else unblamed
     faults = _with_repairs([fact for fact in faults if fact not in counted], facts, record)
 
     steps = [step for step in explanation.steps if not step.is_aside]
@@ -69,8 +71,9 @@ def with_timeline(
     entries = [*_clock_entries(explanation, witness), *map(entry_of, lines)]
     if counted:
         others = entry_of(counted)
+        text = f"other faults: {others.text}" if faults else others.text
         entries.insert(
-            0, Entry(others.from_us, others.to_us, "fault", f"other faults: {others.text}")
+            0, Entry(others.from_us, others.to_us, "fault", text)
         )
     entries.sort(key=lambda entry: entry.from_us)
     ending = f"{CheckName.parse(witness.check).without_module()} is violated"
