@@ -3,7 +3,6 @@
 import asyncio
 import random
 import re
-from dataclasses import replace
 
 import click
 import pytest
@@ -158,11 +157,11 @@ def test_without_reruns_a_few_faults_that_affected_no_step_are_still_spelled_out
     assert story.count("n4 pauses") == 4
 
 
-def test_a_failed_test_names_the_environment_of_its_seed():
+def test_a_failed_test_names_the_environment_of_its_seed(monkeypatch):
     run = lost_decision()
-    drawn = replace(run, scenario=replace(run.scenario, environment=("idle",)))
-    assert violation_message(drawn).count("\nenvironment: idle") == 1
     assert "environment:" not in violation_message(run)
+    monkeypatch.setattr(type(run.scenario), "environment", ("idle",))
+    assert violation_message(run).count("\nenvironment: idle") == 1
 
 
 @pytest.mark.slow

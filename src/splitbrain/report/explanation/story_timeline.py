@@ -72,9 +72,7 @@ def with_timeline(
     if counted:
         others = entry_of(counted)
         text = f"other faults: {others.text}" if faults else others.text
-        entries.insert(
-            0, Entry(others.from_us, others.to_us, "fault", text)
-        )
+        entries.insert(0, Entry(others.from_us, others.to_us, "fault", text))
     entries.sort(key=lambda entry: entry.from_us)
     ending = f"{CheckName.parse(witness.check).without_module()} is violated"
     if witness.is_exception:
