@@ -182,7 +182,7 @@ class DiagramPainter:
             self._label_bar(bar)
         for bar in self._bars:
             left, right, y = self._extent(bar)
-            self._placer.block(((left + right) / 2, y), right - left, self._bar - 6)
+            self._placer.block(((left + right) / 2, y), right - left, self._bar - 7)
         for note in chain(self._decisions(), self._calls(), self._silence()):
             self._write_note(note)
         self._label_arrows(lines)
@@ -325,7 +325,7 @@ class DiagramPainter:
     def _write_note(self, note: _Note, limit: float = math.inf) -> None:
         x, y = self._placer.point(note.at_us, self._rows[note.node])
         look = {"color": VIOLATION_COLOUR if note.is_alarm else ink()}
-        rise = min(self._bar / 2 + 0.65 * _SIZE * font_scale(), self._pitch / 2)
+        rise = min(self._bar / 2 + 0.75 * _SIZE * font_scale(), self._pitch / 2)
         # Above a crash's bar, a label would seem to say what the node did while it was down.
         ends_here = any(start == note.at_us for start, _ in self._run.downs(note.node))
         for text in note.labels:

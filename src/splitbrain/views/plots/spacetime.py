@@ -185,7 +185,7 @@ def draw_diagram(run: RunView, diagram: Diagram) -> Figure:
     """Draw a diagram of ``run``, without reading its trace."""
     run, arrows = run.within(diagram.window), diagram.arrows
     nodes = _nodes(run, diagram)
-    width, height, scale = 7.5, _LANE * max(3, len(nodes)) + 0.15, None
+    width, height, scale = 7.5, max(3.0, _LANE * len(nodes) + 0.15), None
     if diagram.is_compressed:
         run = replace(run, is_fitted=True)
         width, height = _SLIDE[0], max(min(_SLIDE[1], 1.3 * len(nodes)), 0.21 * len(nodes))

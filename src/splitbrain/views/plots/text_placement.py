@@ -79,7 +79,7 @@ class TextPlacer:
                 break
             if not self._is_inside(spot, width):
                 continue
-            cells = _cells(spot, width + 2, 0.9 * size * font_scale())
+            cells = _cells(spot, width + 2, 1.1 * size * font_scale())
             if cells.isdisjoint(self._taken):
                 covered = sum(self._lines[cell] != {text} for cell in cells & self._lines.keys())
                 cost = spot.cost + covered

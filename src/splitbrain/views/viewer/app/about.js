@@ -48,7 +48,7 @@ const timeline = (entries) =>
 const faults = () =>
   sb.el(
     'section', {}, sb.el('h3', {}, 'Faults'),
-    sb.el('ul', {}, sb.run.faults.map(({ text, event, touched, from_us: from }) => sb.el('li', {}, sb.jump(event, sb.time(from)), ` ${text}`, touched === 0 ? ' (had no effect)' : ''))),
+    sb.el('ul', {}, sb.run.faults.map(({ label, text, event, touched, from_us: from }) => sb.el('li', {}, sb.jump(event, sb.time(from)), ` ${label} (planned: ${text})`, touched === 0 ? ' (had no effect)' : ''))),
   );
 
 const messages = (result) => {

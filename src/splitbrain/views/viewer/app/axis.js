@@ -67,7 +67,7 @@ sb.closeUp = (i, many = 90) => {
 };
 
 /** Goes to a moment, and shows the messages around it: most of them lead up to it, since it is their result. */
-sb.showMoment = (us, before = 22, after = 14) => {
+sb.showMoment = (us, before = 22, after = 10) => {
   sb.goTime(us);
   const ends = sb.kinds.map((kind) => kind === 'message' || kind === 'drop');
   const nearest = (start, step, count) => {
@@ -80,6 +80,7 @@ sb.showMoment = (us, before = 22, after = 14) => {
   const [from, until] = [Math.min(...times), Math.max(...times)];
   if (messages.length) sb.setSpan(from - (until - from) / 20, until + (until - from) / 20);
   else sb.reveal(sb.now);
+  sb.diagram.canvas?.scrollIntoView({ block: 'nearest' }); // on a phone, it is far above the timeline
 };
 
 sb.on('load', () => {
