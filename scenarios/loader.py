@@ -212,6 +212,10 @@ def lasting_name(name_or_path: str | Path) -> str | Path:
 
 
 def _not_found_error(text: str, bundled: Iterable[str]) -> ScenarioError:
+    if "\n" in text.strip() or "protocol: " in text:
+        hint = "this is a scenario's text; save it to a file or, in Python, pass it as a dict"
+        error = FieldError(text, "a file or a bundled scenario", hint=hint)
+        return ScenarioError([Problem.of(error, _IN_MEMORY)])
     demos = [core.name for core in CORE_PROTOCOLS]
     allowed = f"a file, a bundled scenario (`splitbrain list`), or one of {', '.join(demos)}"
     if Path(text).suffix in _SUFFIXES:

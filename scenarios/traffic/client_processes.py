@@ -12,13 +12,14 @@ from splitbrain.protocols.clients.session_client import SessionClient
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.traffic.budgeted_clients import with_retry_budget
 from splitbrain.scenarios.traffic.spec import Traffic
+from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.validation import FieldError
 
 
 class Directions:
     """The servers that a run's scripted calls named, by operation id; see `DirectedClient`."""
 
-    def __init__(self, cluster: object) -> None:
+    def __init__(self, cluster: Cluster) -> None:
         self.servers: dict[int, NodeId | None] = {}
 
 
@@ -33,7 +34,7 @@ def client_process(
     client_class = with_retry_budget(client, traffic.options)
     if traffic.pinned:
         client_class = _pinned(client_class)
-        servers = (_pinned_server(name, servers),)
+        servers = (pinned_server(name, servers),)
     parameters: dict[str, Any] = {"me": name, "servers": servers, "options": traffic.options}
     if directions is not None:
         client_class = _directed(client_class)
@@ -48,7 +49,7 @@ def _directed(client: type) -> type:
     return type(client.__name__, (DirectedClient, client), {"__module__": client.__module__})
 
 
-def _pinned_server(client_name: NodeId, servers: tuple[NodeId, ...]) -> NodeId:
+def pinned_server(client_name: NodeId, servers: tuple[NodeId, ...]) -> NodeId:
     """Assign the clients c1, c2, ... to the servers in turn."""
     client_number = int(client_name[1:])
     return servers[(client_number - 1) % len(servers)]

@@ -100,10 +100,6 @@ class ClientHost(Protocol):
         """Invoke an operation on a node and return its index in ``history``."""
 
 
-RoleFinder = Callable[[str, Callable[[NodeId | None], None]], None]
-"""Passes the server that has a role, or None, to a callback. A real cluster must ask its nodes."""
-
-
 # -- client loops ----------------------------------------------------------------------------------
 
 
@@ -114,7 +110,6 @@ def schedule(
     *,
     servers: Sequence[NodeId] | None = None,
     client: type = SessionClient,
-    find_role: RoleFinder | None = None,
 ) -> tuple[NodeId, ...]:
     """Add clients c1, c2, … to an unstarted cluster, schedule their calls and return their ids.
 
@@ -125,7 +120,6 @@ def schedule(
             draws.
         servers: The nodes that clients contact; by default, all current nodes.
         client: The clients' process class, as given to ``@process(client=…)``.
-        find_role: Resolves the role that a scripted call names. A real cluster must give it.
     """
     known = tuple(cluster.nodes) if servers is None else tuple(servers)
     if isinstance(traffic, MaelstromTraffic):
@@ -138,29 +132,15 @@ def schedule(
         )
         return traffic.names
     names = traffic.names
-    directions = Directions(cluster)
-    if isinstance(cluster, Cluster):
+    directions = None
+    if traffic.names_servers:
+        assert isinstance(cluster, Cluster), "a real cluster refuses such calls"
         directions = cluster.get_or_create_shared_state(Directions)
-        find_role = partial(_find_role, cluster, known)
-    used = directions if traffic.names_servers else None
     for name in names:
-        cluster.add(name, client_process(client, traffic, name, known, used))
-
-    def invoke_at(call: ScriptedCall, server: NodeId | None) -> None:
-        directions.servers[len(cluster.history)] = server
-        cluster.invoke(call.client, call.command)
-
-    def invoke(call: ScriptedCall) -> None:
-        if call.server is None:
-            cluster.invoke(call.client, call.command)
-        elif call.server in known:
-            invoke_at(call, call.server)
-        else:
-            assert find_role is not None
-            find_role(call.server, partial(invoke_at, call))
+        cluster.add(name, client_process(client, traffic, name, known, directions))
 
     def start(offset_us: int) -> None:
-        _make_calls(cluster, (*traffic.calls, *traffic.also), offset_us, invoke)
+        _make_calls(cluster, (*traffic.calls, *traffic.also), offset_us, known)
         if not traffic.calls:
             _loop(cluster, postponed_load(traffic, offset_us), rng, names[: traffic.clients])
 
@@ -189,32 +169,33 @@ def schedule_on_nodes(cluster: Cluster, traffic: NodeTraffic, plan: Plan, durati
     cluster.startup.when_complete(start)
 
 
-def _find_role(
-    cluster: Cluster, servers: Sequence[NodeId], role: str, use: Callable[[NodeId | None], None]
-) -> None:
-    """Find the first server that has a role in the latest term, and so not a deposed leader."""
+def _find_server(cluster: Cluster, servers: Sequence[NodeId], target: str) -> NodeId | None:
+    """Resolve a name or a role. A role means the latest term, and so not a deposed leader."""
 
     def term_number(name: NodeId) -> int:
         term = find_term(cluster.nodes[name].process)
         return 0 if term is None else term.number
 
+    if target in servers:
+        return target
     present = (name for name in servers if name in cluster.nodes)
-    use(max(nodes_with_role(cluster, present, role), key=term_number, default=None))
+    return max(nodes_with_role(cluster, present, target), key=term_number, default=None)
 
 
 def _make_calls(
     cluster: ClientHost,
     calls: Sequence[ScriptedCall],
     offset_us: int,
-    invoke: Callable[[ScriptedCall], None] | None = None,
+    servers: Sequence[NodeId] = (),
 ) -> None:
     def make(call: ScriptedCall) -> None:
         if not cluster.nodes[call.client].up:
             return
-        if invoke is None:
-            cluster.invoke(call.client, call.command)
-        else:
-            invoke(call)
+        if call.server is not None:
+            assert isinstance(cluster, Cluster)
+            directions = cluster.get_or_create_shared_state(Directions)
+            directions.servers[len(cluster.history)] = _find_server(cluster, servers, call.server)
+        cluster.invoke(call.client, call.command)
 
     for rank, call in enumerate(calls, SCRIPTED):
         cluster.engine.call_at_with_priority(offset_us + call.at_us, rank, make, call)

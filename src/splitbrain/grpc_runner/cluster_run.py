@@ -153,14 +153,7 @@ class ClusterExecution:
         if scenario.traffic is not None:
             stream = self.streams["traffic"]
             kinds = scenario.kinds
-            add_clients(
-                self,
-                scenario.traffic,
-                stream,
-                servers=kinds.servers,
-                client=kinds.client,
-                find_role=lambda role, use: self._spawn(self._find_role(role, use)),
-            )
+            add_clients(self, scenario.traffic, stream, servers=kinds.servers, client=kinds.client)
         engine.begin()
         self.account.began_us = engine.began_us
         await self.servers.begin(scenario.nodes)
@@ -181,9 +174,6 @@ class ClusterExecution:
                 self.engine.call_at(
                     at_us, lambda given: self._spawn(self._call(*given)), (item, call)
                 )
-
-    async def _find_role(self, role: str, use: Callable[[NodeId | None], None]) -> None:
-        use(await self.lookout.find_role(role))
 
     async def _call(self, item: WorkItem, call: object) -> None:
         node = item.node

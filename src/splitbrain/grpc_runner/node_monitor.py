@@ -9,7 +9,6 @@ from random import Random
 from splitbrain._runtime.limits import handler_s
 from splitbrain.grpc_runner.node_processes import NodeExitError
 from splitbrain.grpc_runner.node_states import NodeController
-from splitbrain.protocols.standing import TERM_FIELDS
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.target_resolver import TargetRules, TargetSelector
@@ -37,7 +36,6 @@ class NodeMonitor(TargetSelector):
         super().__init__(topology, rng, rules)
         self.conditions, self.servers = conditions, conditions.servers
         self._roles: dict[NodeId, str] = {}
-        self._terms: dict[NodeId, int] = {}
         self._counts: dict[tuple[NodeId, int], Mapping[str, int]] = {}  # per node incarnation
 
     async def resolve(self, targets: f.Targets, fault: f.Fault | None = None) -> list[NodeId]:
@@ -46,11 +44,6 @@ class NodeMonitor(TargetSelector):
             await self.poll()
         wanted = self._select(targets, fault)
         return [node for node in self.servers.nodes if node in wanted]
-
-    async def find_role(self, role: str) -> NodeId | None:
-        """Return the first node that has a role in the latest term, and so no deposed leader."""
-        await self.poll()
-        return max(self._live_nodes_with_role(role), key=self._terms.__getitem__, default=None)
 
     @property
     def targetable_nodes(self) -> Sequence[NodeId]:
@@ -71,8 +64,6 @@ class NodeMonitor(TargetSelector):
         asked = [node for node in self.servers.nodes if not self.conditions.of[node].still]
         for node, status in (await self.servers.status(asked)).items():
             self._roles[node] = status.state.get("role", "").lower()
-            terms = (status.state.get(field, "") for field in TERM_FIELDS)
-            self._terms[node] = next((int(term) for term in terms if term.isdecimal()), 0)
             incarnation = self.servers.lives[node]
             self._counts[node, incarnation] = dict(status.counters)
 

@@ -36,6 +36,10 @@ def _setting_errors(scenario: Scenario) -> Iterator[FieldError]:
     if scenario.simpy:
         allowed = "no SimPy processes: they need simulated time"
         yield FieldError(scenario.simpy[0], allowed, path=("simpy",), hint="omit --on grpc")
+    if scenario.traffic is not None and scenario.traffic.names_servers:
+        allowed = "calls that name no server: real clients choose theirs"
+        hint = "remove `node` from a workload's writes and reads, and `server` from `calls`"
+        yield FieldError("a call at a server", allowed, path=("traffic",), hint=hint)
     if len(scenario.nodes) > MAX_NODES:
         allowed = f"at most {MAX_NODES} nodes on a real cluster: each is a process"
         yield FieldError(len(scenario.nodes), allowed, path=("nodes",), hint="--set nodes=5")

@@ -5,6 +5,8 @@ import pytest
 import splitbrain as sb
 from splitbrain.protocols.machines.kv import KeyValueStore
 from splitbrain.scenarios.loader import ScenarioError, from_bytes
+from splitbrain.sim.faults.plan import Plan
+from splitbrain.sim.validation import FieldError
 
 pytestmark = pytest.mark.moderate
 
@@ -101,10 +103,10 @@ def test_calls_imply_their_clients():
 
 
 def test_call_to_a_crashed_server_neither_fails_over_nor_delays_others():
-    reads = "{at: 2s, every: 1s, times: 8, node: n2, invoke: Get, with: {key: x}}"
-    faults = "faults: [{at: 1.5s, for: 1s, crash: n2}]"
+    reads = "{at: 2s, every: 1s, times: 8, node: n4, invoke: Get, with: {key: x}}"
+    faults = "faults: [{at: 1.5s, for: 1s, crash: leader}]"
     run = sb.run(script(PUT, reads, GET, more=faults))
-    assert calls_in(run)[1:3] == ["Get(x) at n2 times out after 5s", "Get(x) at n4 returns 1"]
+    assert calls_in(run)[1:3] == ["Get(x) at n4 times out after 5s", "Get(x) at n2 returns 1"]
     # Seven refusals after the last fault do not show that the cluster has stalled.
     assert len(calls_in(run)) == 10
     assert run.verdict == "ok"
@@ -161,6 +163,19 @@ def test_error_points_at_the_entry_as_written(entry, field, hint):
 def test_draw_cannot_address_entries_that_move():
     with pytest.raises(ScenarioError, match="no path into a workload"):
         script(PUT, "{at: 2s, node: n1, invoke: TakeSnapshot}", more="draw: {workload.0.at: [3s]}")
+
+
+def test_real_cluster_refuses_a_call_that_names_its_server():
+    pytest.importorskip("grpc")
+    from splitbrain.grpc_runner.supported_features import check
+
+    with pytest.raises(FieldError, match="remove `node`"):
+        check(script(PUT), Plan())
+
+
+def test_text_of_a_scenario_is_not_taken_for_a_file_name():
+    with pytest.raises(ScenarioError, match="pass it as a dict"):
+        sb.run(STALE_READ)
 
 
 def test_list_under_traffic_is_refused_with_the_line_to_write():

@@ -92,6 +92,8 @@ def model_of_scenario(
         kinds = scenario.kinds
         for name in first:
             nodes[name] = client_process(kinds.client, traffic, name, kinds.servers)
+        if traffic.names_servers:
+            left_out.append("the servers that the calls name: a client may ask any server instead")
         if not traffic.calls:
             left_out.append(f"the traffic after the first calls of {len(first)} clients")
     if scenario.simpy:

@@ -29,6 +29,7 @@ from typing import Any
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.process.command_scenarios import has_commands
 from splitbrain.scenarios.traffic.client_nodes import FinalReads
+from splitbrain.scenarios.traffic.client_processes import Directions
 from splitbrain.scenarios.traffic.spec import ScriptedCall
 from splitbrain.search.shrinking import fault_reductions as fault_changes
 from splitbrain.search.shrinking.candidates import BudgetExhausted, CandidateRunner, Case, Raw
@@ -251,9 +252,10 @@ class Shrinker:
         servers = {*run.scenario.nodes} - {*run.scenario.kinds.callers}
         # The final reads follow a script by themselves.
         final = run.cluster.get_or_create_shared_state(FinalReads).operations
+        asked = run.cluster.get_or_create_shared_state(Directions).servers
         made = [
             run.scenario.traffic.call_value(
-                ScriptedCall(r.invoked_us - run.startup_us, r.node, r.call)
+                ScriptedCall(r.invoked_us - run.startup_us, r.node, r.call, asked.get(r.id))
             )
             for r in run.history
             if type(r.call) in commands and r.node not in servers and r.id not in final
