@@ -354,10 +354,11 @@ def test_step_invariant_finds_a_garbled_rumor():
 
 
 @pytest.mark.slow
-def test_register_model_finds_a_lost_write(folder, monkeypatch):
+@pytest.mark.parametrize("bug", ["answers-before-commit", "reads-at-once"])
+def test_register_model_finds_a_lost_write_and_a_stale_read(folder, monkeypatch, bug):
     save_files("docs/testing.md", folder)
     machine = import_module("test_register").Register
-    buggy = {**machine.scenario, "mistake": "answers-before-commit", "checks": []}
+    buggy = {**machine.scenario, "mistake": bug, "checks": []}
     monkeypatch.setattr(machine, "scenario", buggy)
     with pytest.raises(AssertionError) as failure:
         run_state_machine_as_test(machine, settings=settings(NO_SHRINKING, max_examples=500))
