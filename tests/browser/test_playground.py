@@ -21,7 +21,7 @@ def raft(teacher):
     teacher.slide("Time", 400)
     assert teacher.sees("n4") == "n4: leader, term 1"
     teacher.partition(("n5", "n1"), ("n3", "n4"))
-    teacher.choose("n4", "Request")
+    teacher.choose("n4", "Write x=1")
     teacher.slide("Time", 1100)
     assert teacher.sees("n4") == "n4: leader, term 1"
     assert "but n4 still thinks it leads" in teacher.reads()
@@ -157,7 +157,7 @@ def test_full_narration_begins_with_a_whole_entry_and_names_no_hidden_client(bro
     with playing(browser, "raft") as teacher:
         teacher.slide("Time", 400)
         teacher.choose("n4", "Isolate")
-        teacher.choose("n4", "Request")
+        teacher.choose("n4", "Write x=1")
         teacher.page.set_viewport_size({"width": 390, "height": 780})  # so that entries wrap
         for ms in range(600, 2200, 200):
             teacher.slide("Time", ms)
@@ -176,8 +176,18 @@ def test_crashed_monitor_has_a_blank_row(browser):
 
 def test_request_reaches_an_added_raft_server(browser):
     with playing(browser, "raft", {"nodes": [*"abcdef"]}) as teacher:
-        teacher.choose("f", "Request")
+        teacher.choose("f", "Write x=1")
         assert "the write x=1 at f " in teacher.reads()
+
+
+def test_read_at_the_leader_returns_what_was_written(browser):
+    with playing(browser, "raft") as teacher:
+        teacher.slide("Time", 400)
+        teacher.choose("n4", "Write x=1")
+        teacher.slide("Time", 600)
+        teacher.choose("n4", "Read x")
+        teacher.slide("Time", 800)
+        assert "the read of x at n4 succeeds: 1" in teacher.reads()
 
 
 @pytest.mark.long

@@ -40,6 +40,24 @@ def test_continued_run_keeps_its_past_and_survives_a_restart(tmp_path):
     assert resumed.text() == room.session.text()
 
 
+@pytest.mark.parametrize(
+    ("name", "action", "file"),
+    [
+        ("raft", {"client": "c4", "put": ["x", 1]}, "01-put-x-1-at-n4-at-1s.yaml"),
+        (
+            "two-phase-commit",
+            {"node": "n1", "invoke": "Transact", "with": {"add": {"n2/x": 1, "n3/y": 1}}},
+            "01-transact-at-n1-at-1s.yaml",
+        ),
+    ],
+)
+def test_saved_branch_is_named_briefly_after_its_call(tmp_path, name, action, file):
+    room = TabRoom(Session(PLAYGROUNDS[name].scenario()), playground=PLAYGROUNDS[name])
+    act(room, action, 1_000_000)
+    SessionStore(tmp_path).write(room.session)
+    assert [path.name for path in tmp_path.glob("*.yaml")] == [file]
+
+
 def test_events_are_published_if_the_stop_moves_behind_them():
     room = TabRoom(Session(RAFT.scenario()), playground=RAFT)
     version = room.do({"do": "run", "until": None})["version"]

@@ -25,9 +25,12 @@ from typing import Any
 from splitbrain.classroom.live.branch_scenarios import edit_scenario
 from splitbrain.protocols.canonical import to_json_data
 from splitbrain.protocols.values import NodeId
+from splitbrain.report.run_timeline.operations import format_call
 from splitbrain.scenarios.loader import parse_scenario_plan
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.overrides import parse_assignment
+from splitbrain.scenarios.traffic.client_processes import pinned_server
+from splitbrain.scenarios.traffic.workload import call_of, operation_class
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.in_flight import list_in_flight_messages
@@ -39,6 +42,7 @@ from splitbrain.sim.validation import FieldError
 
 Line = Mapping[str, Any]
 Raw = dict[str, Any]
+_MAX_CALL_LENGTH = 24
 
 
 @dataclass(frozen=True, slots=True)
@@ -285,7 +289,10 @@ def _call(act: Line, scene: ActionContext) -> tuple[Scenario, str]:
     if call.client not in (names := scene.scenario.traffic.names) and names:
         # A further client would have existed from the start, and so change what has happened.
         raise FieldError(call.client, f"one of the {len(names)} clients", path=("client",))
-    return updated, f"{call.client} calls {call.command!r} at {scene.at}"
+    where = call.server or call.client
+    if updated.traffic.pinned and updated.traffic.names and not call.server:
+        where = pinned_server(call.client, updated.kinds.servers)  # the picture hides its client
+    return updated, _describe_call(call.command, where, scene)
 
 
 def _invoke(act: Line, scene: ActionContext) -> tuple[Scenario, str]:
@@ -298,9 +305,15 @@ def _invoke(act: Line, scene: ActionContext) -> tuple[Scenario, str]:
     if len(updated.workload) == len(scene.scenario.workload):  # it would need a further client
         hint = "a client's command is an action such as {client: c1, get: k1}"
         raise FieldError(act["invoke"], "an operation of the nodes", path=("invoke",), hint=hint)
-    given = ", ".join(f"{k}={v!r}" for k, v in updated.workload[-1].arguments.items())
-    where = updated.workload[-1].node or updated.workload[-1].role or "a random node"
-    return updated, f"{updated.workload[-1].invoke}({given}) is called at {where} at {scene.at}"
+    item = updated.workload[-1]
+    call = call_of(item, operation_class(updated.kinds, item.invoke, item.node), 1)
+    return updated, _describe_call(call, item.node or item.role or "a random node", scene)
+
+
+def _describe_call(call: object, where: str, scene: ActionContext) -> str:
+    """Word a call briefly, because this text also names a branch and its file."""
+    name, in_full = format_call(call)
+    return f"{in_full if len(in_full) <= _MAX_CALL_LENGTH else name} at {where} at {scene.at}"
 
 
 _HANDLERS: Mapping[str, Callable[[Line, ActionContext], tuple[Scenario, str]]] = {

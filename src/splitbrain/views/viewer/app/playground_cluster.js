@@ -36,7 +36,6 @@ const advice = () => {
 
 /** Keeps what real processes can do. Their timers and single messages cannot be steered. */
 const actions = (offered) => offered.flatMap(([label, act]) => {
-  if (act.put) return [[`Write ${act.put.join('=')}`, act], [`Read ${act.put[0]}`, { client: act.client, get: [act.put[0]] }]];
   return act.fire || act.message ? [] : [[LABELS[Object.keys(act)[0]] ?? label, act]];
 });
 

@@ -75,9 +75,10 @@ const splitVote = (name) => {
 const request = (name) => {
   const { clients = 1, pinned } = setting('traffic') ?? {};
   const number = pinned ? servers().indexOf(name) + 1 : 1;
-  if (!sb.extra?.live?.offers.commands.put || number < 1 || number > clients) return null;
+  if (!sb.extra?.live?.offers.commands.put || number < 1 || number > clients) return [];
   const value = sb.run.history.filter(({ from_us: us }) => us <= sb.now).length + 1;
-  return [pinned ? 'Request' : 'Request from c1', { client: `c${number}`, put: ['x', value] }];
+  const [client, from] = [`c${number}`, pinned ? '' : ' from c1'];
+  return [[`Write x=${value}${from}`, { client, put: ['x', value] }], [`Read x${from}`, { client, get: ['x'] }]];
 };
 
 /** Says why a node is down. A real one may also be starting, or have been removed. */
@@ -272,7 +273,7 @@ sb.views.raft = () => {
     fields: ['role', 'current_term', 'term', 'voted_for', 'commit_index', 'last_applied', 'next_index', 'match_index'],
     node,
     choices: () => [hasLogs() && progressChoice()],
-    actions: (name) => [request(name)],
+    actions: request,
     timeouts: (name) => [splitVote(name)],
     message,
     refusal,
