@@ -29,6 +29,7 @@ from docs.pictures import (
 from splitbrain.cli import main
 from splitbrain.scenarios.loader import library
 from splitbrain.scenarios.process.seeded_bugs import seeded_bugs_for
+from splitbrain.scenarios.reading.yaml import read_yaml
 from tests.docs.guides import GUIDES, ONLY_LONG
 from tests.docs.links import anchors, dead_links
 from tests.docs.manual import (
@@ -112,11 +113,20 @@ def test_guide_property_test_finds_the_seeded_bug(tmp_path: Path) -> None:
     assert "Property: all nodes that reach a decision" in result.stdout, result.stdout
 
 
-def test_readme_quotes_the_outcome_of_its_transaction(tmp_path: Path) -> None:
-    save_files("README", tmp_path)
-    (quoted,) = re.findall(r'the run prints "(.*?)"', PAGES["README"])
-    run = sb.run(tmp_path / "transfer.yaml")
+def test_readme_quotes_the_outcome_of_its_transaction() -> None:
+    ((call, quoted),) = re.findall(r'the call `(.*?)`, the run prints "(.*?)"', PAGES["README"])
+    run = sb.run(
+        {"protocol": "2pc", "workload": [read_yaml(call.encode()).value], "checks": "auto"}
+    )
     assert quoted in str(run.timeline) and run.verdict.verdict == "ok"
+
+
+def test_readme_quotes_a_stale_read_that_needs_its_seeded_bug(tmp_path: Path) -> None:
+    save_files("README", tmp_path)
+    (quoted,) = re.findall(r'a stale read: "(.*?)"', PAGES["README"])
+    run = sb.run(tmp_path / "stale.yaml")
+    assert quoted in str(run.timeline) and run.verdict.verdict == "violated"
+    assert sb.run(tmp_path / "stale.yaml", mistake=None).verdict.verdict == "ok"
 
 
 def test_readme_is_short() -> None:
