@@ -61,6 +61,7 @@ def test_a_failing_campaign_is_short_and_its_commands_run(
     assert len(lines) <= 25 and max(map(len, lines)) <= 100
     assert [line for line in lines if "converged" in line] == [
         f"first failure, in seed {FIRST_BAD}: converged",
+        "  0.200s x converged is violated",
         f"VIOLATED  1 seed ({FIRST_BAD}): converged",
     ]
     assert splitbrain(*suggested(output, "repeat")).exit_code == 1

@@ -23,8 +23,10 @@ def campaign_remarks(summary: Summary, scenario: Scenario | None, told: Sequence
         remarks += [*assumption_remarks(scenario), *client_link_remarks(scenario)]
     if "unvaried" in summary:  # its note says more
         remarks = [remark for remark in remarks if remark.reason != SAME_OPTIONS_NOTE]
-    if not shows_limits(summary):
-        remarks = [_as_detail(one) if one.kind is Kind.LIMIT else one for one in remarks]
+    demoted = [] if shows_limits(summary) else [Kind.LIMIT]
+    if scenario is not None and scenario.mistake:  # a seeded bug is never by design
+        demoted.append(Kind.RELAXATION)
+    remarks = [_as_detail(one) if one.kind in demoted else one for one in remarks]
     return Remarks("violated" if summary["failures"] else summary["verdict"], remarks)
 
 
