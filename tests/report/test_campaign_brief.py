@@ -320,7 +320,7 @@ def test_a_failure_gets_one_remedy_and_only_for_the_story_that_is_told():
     assert "it is lost" in story and "--set" not in story
     assert rest.count("--set") == 1 and "if that is by design: --set common=none" in rest
 
-    seeded = sb.load("mistake-never-trusts-again")
+    seeded = sb.load(SMALL, mistake="never-trusts-again")
     assert "by design" not in " ".join(brief_report(summary, Path("out"), scenario=seeded))
 
 
