@@ -90,6 +90,18 @@ def test_stale_read_shows_its_calls_and_counts_the_heartbeats_left_out(stale_rea
     assert f"not drawn: {len(diagram.omitted)} more messages" in figure.axes[-1].get_xlabel()
 
 
+def test_result_that_comes_after_the_window_has_its_time(stale_read):
+    figure = sb.figure(stale_read, "spacetime", window="499ms..502ms", compress=True)
+    assert "Put(x, 1) → ok, at 504ms" in texts(figure)
+
+
+def test_election_under_load_is_drawn_without_the_clients():
+    diagram = select_diagram(view(sb.run("demo-raft", checks=[])), compress=True)
+    assert "VoteReply(yes)" in {one.label for one in diagram.arrows}
+    assert "Request" in {one.kind for one in diagram.omitted}
+    assert "Request" not in {one.kind for one in diagram.arrows}
+
+
 def test_cross_of_a_dropped_message_is_nearest_to_its_destination():
     faults = [{"at": "0s", "partition": {"isolate": "n5"}}]
     workload = [{"at": "1s", "node": "n1", "invoke": "Transact", "with": {"add": {"n5/a": 1}}}]

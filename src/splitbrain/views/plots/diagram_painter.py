@@ -226,7 +226,9 @@ class DiagramPainter:
             width = text_width(text, size) + 6
             starts = range(0, math.floor(right - left - width) + 1, 5)
             spots = [Spot(left + x + width / 2, y, cost=x / 40) for x in starts]
-            if self._placer.write(text, size, spots, **look):
+            # Only a doubt loses so little in its short form that it is better than a hidden step.
+            is_last = text == bar.labels[-1] or bar.state != "in doubt"
+            if self._placer.write(text, size, spots, math.inf if is_last else 4, **look):
                 return
 
     def _draw_steps(self) -> None:
@@ -244,7 +246,8 @@ class DiagramPainter:
             x, y = [seconds(one.t) for one in alike], [self._rows[one.node] for one in alike]
             self._axes.plot(x, y, marker, color=ink(), markersize=4, mfc=paper(), zorder=4)
             for one in alike:
-                self._placer.block(self._placer.point(one.t, self._rows[one.node]), 3, 3)
+                x_pt, y_pt = self._placer.point(one.t, self._rows[one.node])
+                self._placer.add_line((x_pt, y_pt - 5), (x_pt, y_pt + 5))
 
     # -- notes beside a lane ----------------------------------------------------------------
 
@@ -260,6 +263,8 @@ class DiagramPainter:
             # At a server, the result would seem to be known when the call begins.
             if call and (call.is_offending or step.node not in run.nodes):
                 labels.insert(0, f"{call.request} → {call.result}")
+                if call.completed_us and call.completed_us > run.end_us:
+                    labels[0] += f", at {format_duration(round(call.completed_us, -3))}"
             if call and call.is_offending and call.note:
                 labels.insert(0, f"{labels[0]}, {shorten_label(call.note, 30)}")
             yield _Note(step.node, step.t, labels, bool(call and call.is_offending))
@@ -440,7 +445,7 @@ class DiagramPainter:
 
 def _observations_in_bars(run: RunView) -> set[str]:
     """Return the kinds of observation for which a bar or a decision stands, or that are routine."""
-    kinds = {"SuspicionLevel"}
+    kinds = {"SuspicionLevel", "ClientStarted"}
     if run.facts.transactions:
         kinds |= {"Began", "Voted", "Counted", "Forced", "Wrote", "InDoubt", "Decided"}
     if run.facts.suspicions:

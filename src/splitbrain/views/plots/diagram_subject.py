@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 READABLE = 44
 """The number of arrows above which some are left out, if possible."""
 _MAX_HEARTBEATS = 24
-_MAX_HOPS = 16  # latencies in a row; with more, labels have no room between the arrows
+_MAX_HOPS = 13  # latencies in a row; with more, labels have no room between the arrows
 _ROUNDS_AROUND = 3  # heartbeats before a suspicion, to show their rhythm
 
 
@@ -128,7 +128,7 @@ class Exchanges:
     def _is_readable(self, arrows: Sequence[MessageArrow]) -> bool:
         if len(arrows) > (_MAX_HEARTBEATS if is_about_silence(self._run) else READABLE):
             return False
-        if not self._run.facts.tenures:  # only a leader's rounds go on whatever else happens
+        if not (self._run.facts.tenures or self._run.facts.transactions):  # few types to label
             return True
         latency = median_latency_us(arrows)
         flights = merge_spans((one.sent_us, one.sent_us + latency) for one in arrows)
@@ -147,7 +147,9 @@ class Exchanges:
         if longest and len(facts.transactions) > 1 and run.faults and run.violated_us is None:
             yield longest.start.at_us, _doubt_end(longest, run)
         if calls and not is_dissemination:
-            times = [t for one in calls for t in (one.invoked_us, one.completed_us or run.end_us)]
+            # A call that times out would add seconds in which nothing happens.
+            times = [one.invoked_us for one in calls]
+            times += (one.completed_us or 0 for one in calls if one.outcome == "ok")
             times += (_doubt_end(one, run) for one in doubts)
             end = max(times) if run.violated_us is None else run.violated_us
             if not run.counterexample:
@@ -253,9 +255,15 @@ class Exchanges:
             is_won = any("BecameLeader" in kinds for kinds in exchange.news.values())
             return is_won or not candidacies.isdisjoint(steps)
 
+        cited = {one.id for one in run.details().history or run.counterexample}
+        calls = [one for one in here if one.operations & cited]
+        elections = [one for one in here if is_election(one)]
         notable = [one for one in here if one.operations or one.news or is_election(one)]
         roots = {one.root["id"] for one in notable}
         routine = [one for one in here if one.root["id"] not in roots]
+        if (calls or elections) and run.operations and not run.details().history:
+            notable = [*calls, *elections]  # the other clients are only a background load
+            routine = [one for one in routine if one.root["node"] in run.nodes]
         streaks = [
             [*streak]
             for own in group_by(routine, lambda one: one.root["node"]).values()
@@ -265,11 +273,6 @@ class Exchanges:
         yield _ids([*notable, *firsts, *(streak[-1] for streak in streaks)])
         yield _ids([*notable, *firsts])
         yield _ids(notable)
-        cited = {one.id for one in run.details().history or run.counterexample}
-        calls = [one for one in notable if one.operations & cited]
-        elections = [one for one in notable if is_election(one)]
-        if not run.details().history:
-            yield _ids([*calls, *elections])
         if calls:  # an election is then only the background, for which its votes will do
             votes = {
                 n

@@ -43,7 +43,7 @@ MAX_MESSAGES = 400
 DEFAULT_MESSAGES = 100
 """Maximum number of messages in an automatically chosen time window."""
 _LANE = 0.4  # inches
-_SLIDE = (9.2, 3.7)  # the figure's width and the lanes' height, for 16:9
+_SLIDE_WIDTH = 9.2  # inches
 _MAX_IDLE_ROWS = 10
 
 
@@ -188,7 +188,7 @@ def draw_diagram(run: RunView, diagram: Diagram) -> Figure:
     width, height, scale = 7.5, max(3.0, _LANE * len(nodes) + 0.15), None
     if diagram.is_compressed:
         run = replace(run, is_fitted=True)
-        width, height = _SLIDE[0], max(min(_SLIDE[1], 1.3 * len(nodes)), 0.21 * len(nodes))
+        width, height = _SLIDE_WIDTH, _lanes_height(len(nodes))
         # A detector judges by the length of a silence, so the silences must be easy to compare.
         scale = compress_time(run.span, arrows, 0.7 if is_about_silence(run) else 0.3)
     painter = DiagramPainter(
@@ -206,8 +206,8 @@ def draw_diagram(run: RunView, diagram: Diagram) -> Figure:
         axes.tick_params(axis="y", length=0)
         axes.spines["left"].set_visible(False)
         above = 1 + 0.2 * font_scale() / axes.bbox.height * axes.figure.dpi
-        key: Any = {"handles": painter.legend(), "fontsize": 8 * font_scale(), "handlelength": 1.6}
-        legend_above(axes, above, ncols=7, columnspacing=1.2, **key)
+        key: Any = {"handles": painter.legend(), "fontsize": 8 * font_scale(), "handlelength": 1.2}
+        legend_above(axes, above, ncols=8, columnspacing=1.0, **key)
 
     panels = with_faults(run, [(height, prepare)])
     count = pluralize(len(arrows), "message")
@@ -224,6 +224,13 @@ def draw_diagram(run: RunView, diagram: Diagram) -> Figure:
         engine.execute(figure)
     painter.paint(lanes)
     return figure
+
+
+def _lanes_height(count: int) -> float:
+    """Return a height in inches that makes the figure about 16:9, unless the lanes need more."""
+    if count > 6:
+        return max(4.3, 0.21 * count)
+    return min(3.7, 1.3 * count)
 
 
 def _describe_omitted(diagram: Diagram, run: RunView, nodes: Sequence[str]) -> str:
