@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import KW_ONLY, dataclass, field
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Literal
 
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.sim.check.result import Obligation, Result
@@ -18,6 +18,10 @@ if TYPE_CHECKING:
 Parameters = Mapping[str, Any]
 Checker = Callable[["RunResult", Parameters], "Result | dict[str, Result]"]
 """A function that checks a run. It returns one result, or one per failure detector or rumor."""
+Feature = Literal[
+    "calls", "clients", "callers", "store", "replicas", "transactions", "leader", "log", "maelstrom"
+]
+"""Something that a protocol has for checks to read. `suitable` recognizes each."""
 
 
 class _LazyObligations:
@@ -52,6 +56,15 @@ class Check:
             A large checker passes a function that imports them, so other runs need not load it.
         contract: The observations that it reads, which are validated before it is evaluated.
         parsers: A parser for each parameter whose default's type does not say what is valid.
+        summary: Its guarantee in a few words, if its id does not say that.
+        bound_origin: The event from which its ``bound`` counts.
+        needs: What a protocol must have for hints to offer it, if it has no contract.
+        watch_keys: The keys of ``watch`` that give it a command's input, if it has no contract.
+        needs_whole_run: Whether it could fail just because the run is unfinished.
+        depends_on_timing: Whether it does so even without a bound. Regression tests leave it out.
+        holds_before_deadline: Whether it can hold in a run that ends before its bound expires.
+        early_end: When a run with ``ends_early`` may stop, if the check holds: in the first calm
+            after the faults, in the first in which it holds, or only after the load as well.
     """
 
     id: str
@@ -63,6 +76,14 @@ class Check:
     obligations: _LazyObligations = _LazyObligations()
     contract: Contract | None = None
     parsers: Mapping[str, Callable[[object], object]] = field(default_factory=dict)
+    summary: str = ""
+    bound_origin: str = ""
+    needs: Feature | Literal["watch"] | None = None
+    watch_keys: tuple[str, ...] = ()
+    needs_whole_run: bool = False
+    depends_on_timing: bool = False
+    holds_before_deadline: bool = False
+    early_end: Literal["never", "in a calm", "once it holds", "after the load"] = "never"
 
 
 def requires_bound(check: Check) -> bool:

@@ -16,12 +16,11 @@ from splitbrain.scenarios.checks.violation_kinds import NO_EXCEPTION
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
 
-_DETECTOR = {
-    "strong-completeness": "crashed nodes get suspected",
-    "eventual-strong-accuracy": "false suspicions end",
-}
 MAIN_RULES: Mapping[str, Mapping[str, str]] = {
-    "eventually-perfect": _DETECTOR,
+    "eventually-perfect": {
+        half: BUNDLED_CHECKS[half].summary
+        for half in ("strong-completeness", "eventual-strong-accuracy")
+    },
     "timely-detection": {
         "detection-time": "crashed nodes are suspected in time",
         "trust-time": "live nodes are trusted in time",
@@ -53,23 +52,9 @@ _OTHER_RULES = {
     "terms are monotone": "terms never decrease",
     "commit is monotone": "commit indexes never decrease",
 }
-_CHECKS = {
-    **_DETECTOR,
-    "strong-accuracy": "no live node is suspected",
-    "delivered-to-all": "every live node gets the rumor",
-    "replicated-log": "all apply the same commands",
-    "atomic-commit": "all commit or all abort",
-    "atomic-transactions": "each transaction takes effect at once",
-    "eventual-leader": "one leader emerges",
-    "progress": "operations succeed in time",
-    recovers.NAME: "service resumes after faults",
-}
 _PREDICATES = {
     "splitbrain.protocols.consensus.raft.invariants:leader_completeness": "no commit is lost",
 }
-_CHECKS_OF_THE_END = frozenset(
-    {"finally", "converged", "eventual", "jobs", "training-goodput", "maelstrom", recovers.NAME}
-)
 
 
 def name_guarantee(check: str, rule: str = "") -> str:
@@ -83,12 +68,12 @@ def name_guarantee(check: str, rule: str = "") -> str:
         return _PREDICATES.get(name.subject or "") or name.function or check
     if rule and name.id in MAIN_RULES:  # the other rules of a replicated log have readable ids
         return MAIN_RULES[name.id].get(rule) or _OTHER_RULES.get(rule, rule)
-    return _CHECKS.get(name.id, name.id.replace("-", " "))
+    return BUNDLED_CHECKS[name.id].summary or name.id.replace("-", " ")
 
 
 def needs_whole_run(check: str) -> bool:
     """Return whether a check could fail just because the run is unfinished. A user's check can."""
-    return check in _CHECKS_OF_THE_END or check not in BUNDLED_CHECKS
+    return check not in BUNDLED_CHECKS or BUNDLED_CHECKS[check].needs_whole_run
 
 
 def check_so_far(run: RunResult) -> RunResult:

@@ -35,17 +35,11 @@ def _load_check(name: str, path: str) -> Check:
 
 
 CHECKS: Registry[Check] = Registry("checks", "a check", _load_check, BUNDLED_CHECKS)
-_WATCH_KEYS_WITHOUT_CONTRACT = {
-    "eventual-leader": ("role",),
-    "one-leader-per-term": ("role", "term"),
-    "raft-logs": ("role", "term", "log"),
-}
 
 
 def watch_keys_of(check: Check) -> tuple[str, ...]:
     """Return the keys of ``watch`` through which a command can give a check its input."""
-    of_contract = () if check.contract is None else check.contract.watched
-    return _WATCH_KEYS_WITHOUT_CONTRACT.get(check.id, of_contract)
+    return check.watch_keys if check.contract is None else check.contract.watched
 
 
 def attach(cluster: Cluster, scenario: Scenario) -> dict[str, Any]:

@@ -8,74 +8,62 @@ to refuse a check.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
-from dataclasses import dataclass
-
 from splitbrain.protocols.commit.transactions import Transact
 from splitbrain.protocols.contract import declaration_of
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import Log, Map
 from splitbrain.scenarios.checks import contracts
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
-from splitbrain.scenarios.checks.definition import Check
-from splitbrain.scenarios.checks.isolation import PARAMETERS as ISOLATION_PARAMETERS
+from splitbrain.scenarios.checks.definition import Feature
 from splitbrain.scenarios.checks.registry import watch_keys_of
 from splitbrain.scenarios.process.emitted_values import emitted_values
 from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.traffic.spec import COMMANDS
 
 
-@dataclass(frozen=True, slots=True)
-class _Features:
-    """What the processes of a scenario offer to checks."""
+def suitable_checks(kinds: Kinds) -> list[str]:
+    """Return the bundled checks that suit a scenario's protocols, in the order of the registry."""
+    features = _features_of(kinds)
+    found = {declaration_of(one).kind or one.__name__ for one in emitted_values(kinds.classes)}
+    declared = {kind for cls in kinds.classes for kind in declaration_of(cls).emits}
+    suitable = []
+    for name, check in BUNDLED_CHECKS.items():
+        watch_keys = watch_keys_of(check)
+        if check.contract is not None:
+            has_input = _meets(check.contract, found | declared)
+        else:
+            has_input = check.needs is None or check.needs in features
+        if has_input or (watch_keys and kinds.watched.issuperset(watch_keys)):
+            suitable.append(name)
+    return suitable
 
-    kinds: Kinds
-    observations: frozenset[str]
-    operations: frozenset[type]
 
-    @classmethod
-    def of(cls, kinds: Kinds) -> _Features:
-        classes = kinds.classes
-        found = {declaration_of(one).kind or one.__name__ for one in emitted_values(classes)}
-        declared = {kind for one in classes for kind in declaration_of(one).emits}
-        operations = {operation for one in classes for operation in spec_of(one).operations}
-        return cls(kinds, frozenset(found | declared), frozenset(operations))
-
-    def has_fields(self, *roles: str) -> bool:
-        """Return whether some class has all these fields, perhaps under names that it declares."""
-        return any(all(_has_field(cls, role) for role in roles) for cls in self.kinds.classes)
-
-    @property
-    def has_clients(self) -> bool:
-        return bool(self.kinds.serving or self.kinds.callers)
-
-    @property
-    def has_calls(self) -> bool:
-        return self.has_clients or bool(self.operations)
-
-    @property
-    def stores_data(self) -> bool:
-        names = {operation.__name__.lower() for operation in self.operations}
-        return self.has_clients or ("get" in names and names <= COMMANDS.keys())
-
-    @property
-    def replicates_data(self) -> bool:
+def _features_of(kinds: Kinds) -> set[Feature]:
+    operations = {operation for cls in kinds.classes for operation in spec_of(cls).operations}
+    names = {operation.__name__.lower() for operation in operations}
+    has_clients = bool(kinds.serving or kinds.callers)
+    stores_data = has_clients or ("get" in names and names <= COMMANDS.keys())
+    speaks_maelstrom = "maelstrom" in kinds.protocols
+    has_data = any(_has_field(cls, "data") for cls in kinds.classes)
+    has: dict[Feature, bool] = {
+        "calls": has_clients or bool(operations),
+        "clients": has_clients,
+        "callers": bool(kinds.callers),
+        "store": stores_data and not speaks_maelstrom,
         # Transactions run on shards, each of which has data of its own.
-        return self.has_fields("data") and Transact not in self.operations
+        "replicas": has_data and Transact not in operations,
+        "transactions": Transact in operations,
+        "leader": "leader" in kinds.roles,
+        "log": any(map(_has_log, kinds.classes)),
+        "maelstrom": speaks_maelstrom,
+    }
+    return {feature for feature, is_present in has.items() if is_present}
 
-    @property
-    def has_leader(self) -> bool:
-        return "leader" in self.kinds.roles
 
-    @property
-    def has_log(self) -> bool:
-        if self.has_fields("log", "commit_index") or self.has_fields("chosen", "last_applied"):
-            return True
-        return any(map(_has_chosen_slots, self.kinds.classes))
-
-    @property
-    def speaks_maelstrom(self) -> bool:
-        return "maelstrom" in self.kinds.protocols
+def _has_log(cls: type) -> bool:
+    pairs = (("log", "commit_index"), ("chosen", "last_applied"))
+    has_pair = any(_has_field(cls, log) and _has_field(cls, index) for log, index in pairs)
+    return has_pair or _has_chosen_slots(cls)
 
 
 def _has_field(cls: type, role: str) -> bool:
@@ -89,43 +77,7 @@ def _has_chosen_slots(cls: type) -> bool:
     return name is not None and isinstance(spec_of(cls).defaults.get(name), Log | Map | tuple)
 
 
-# The checks whose input neither a contract nor their parameters describe.
-_CONDITIONS: Mapping[str, Callable[[_Features], bool]] = {
-    "replicated-log": lambda features: features.has_log,
-    "progress": lambda features: features.has_calls,
-    "recovers": lambda features: features.has_clients,
-    "jobs": lambda features: bool(features.kinds.callers),
-    "eventual-leader": lambda features: features.has_leader,
-    "one-leader-per-term": lambda features: features.has_leader,
-    "raft-logs": lambda features: False,  # it reads only `watch`
-    "atomic-transactions": lambda features: Transact in features.operations,
-    "maelstrom": lambda features: features.speaks_maelstrom,
-    "converged": lambda features: features.replicates_data,
-}
-
-
-def suitable_checks(kinds: Kinds) -> list[str]:
-    """Return the bundled checks that suit a scenario's protocols, in the order of the registry."""
-    features = _Features.of(kinds)
-    return [name for name, check in BUNDLED_CHECKS.items() if _suits(check, features)]
-
-
-def _suits(check: Check, features: _Features) -> bool:
-    watch_keys = watch_keys_of(check)
-    if watch_keys and features.kinds.watched.issuperset(watch_keys):
-        return True
-    if check.contract is not None:
-        return _meets(check.contract, features.observations)
-    if "that" in check.parameters:
-        return True
-    if "model" in check.parameters:  # a consistency model
-        return features.stores_data and not features.speaks_maelstrom
-    if check.parameters is ISOLATION_PARAMETERS:
-        return Transact in features.operations
-    return _CONDITIONS[check.id](features)
-
-
-def _meets(contract: contracts.Contract, observations: frozenset[str]) -> bool:
+def _meets(contract: contracts.Contract, observations: set[str]) -> bool:
     needed = contract.required or tuple(contract.absences.values())[:1]
     if contract is contracts.CONSENSUS:  # a commit protocol emits `Decided` too, but with no value
         needed += ("Proposed",)

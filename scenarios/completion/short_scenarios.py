@@ -49,8 +49,6 @@ Raw = dict[str, Any]
 _DRAFT_DURATION = "8760h"  # a year, in which every fault fits
 _DRAFT_BOUND_US = 1
 _REPETITIONS = 5  # of a fault that repeats until the end, in a run of the default duration
-# The other checks with a time bound are inconclusive until it has expired.
-_HOLD_EARLY = ("progress", "delivered-to-all", "atomic-commit")
 
 
 def read_short(written: Raw, source: Path | None) -> Scenario:
@@ -109,8 +107,8 @@ def _complete(written: Raw, data: Raw, profile: Profile, source: Path | None) ->
     assumed = {key: value for key, value in data.items() if value != written.get(key)}
     derived = [
         index
-        for index, entry in enumerate(entries)
-        if entry.has_derived_bound and scenario.checks[index].id in _HOLD_EARLY
+        for index, (spec, entry) in enumerate(zip(scenario.checks, entries, strict=True))
+        if entry.has_derived_bound and BUNDLED_CHECKS[spec.id].holds_before_deadline
     ]
     raw = _without_untested_bounds(scenario, derived, conditions, written.get("checks"))
     completion = Completion(

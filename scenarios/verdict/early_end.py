@@ -11,7 +11,8 @@ always run to their end. The instant depends only on the scenario and the seed, 
 the same in a campaign, a single run and a replay.
 
 Sweeps, shrinking, playgrounds and the examples that ``testing.scenarios`` generates never end a run
-early: they measure, change or examine the rest of it.
+early: they measure, change or examine the rest of it. Nor does a failure detector's check allow it
+(`Check.early_end`): a detector that is right now may be about to err, without any new fault.
 """
 
 from __future__ import annotations
@@ -25,6 +26,7 @@ from splitbrain.scenarios.checks.commit_readings import CommitReadings
 from splitbrain.scenarios.checks.deadlines import stable_from
 from splitbrain.scenarios.checks.evaluation import evaluate_checks, evaluate_only
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
+from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.model import CheckSpec, Scenario
 from splitbrain.scenarios.process.class_loading import invariant_of, is_bundled_protocol
 from splitbrain.scenarios.runs.failed_admin_operations import is_administrative
@@ -36,15 +38,6 @@ from splitbrain.scenarios.verdict.simulator import Simulation
 from splitbrain.scenarios.verdict.table import EXPERIMENTS
 from splitbrain.sim.check.node_stops import DOWN, collect_stops
 from splitbrain.sim.cluster import OperationRecord
-
-# The checks for which we can tell that they are decided. A failure detector's are not among them,
-# because a detector that is right now may be about to make a mistake, without any new fault.
-_FINAL_STATE = ("finally", "converged")
-_ABOUT_THE_END = ("eventual-leader", *_FINAL_STATE)
-_DECIDABLE = (
-    *("replicated-log", "one-leader-per-term", "always", "linearizable", "sequential"),
-    *("progress", recovers.NAME, *_ABOUT_THE_END),
-)
 
 # Raft's derived bound allows for at least eight rounds of an election, so a calm outlasts one.
 _CALMS_PER_BOUND = 8
@@ -101,7 +94,7 @@ class EarlyEnd:
             return False
         if not _are_clients_served(run, calm):
             return False
-        results = evaluate_only(run, _ABOUT_THE_END)
+        results = evaluate_only(run, _checks_ending(run.scenario, "once it holds", "after the load"))
         return all(result.verdict == "ok" for _, result in results)
 
     def _have_followers_caught_up(self, run: RunResult) -> bool:
@@ -133,14 +126,18 @@ def _may_end_early(scenario: Scenario) -> bool:
 
 
 def _is_decidable(spec: CheckSpec) -> bool:
-    if spec.id not in _DECIDABLE or spec.has_unknown_bound:
+    if CHECKS[spec.id].early_end == "never" or spec.has_unknown_bound:
         return False
     path = spec.parameters.get("that")
     return path is None or is_bundled_protocol(invariant_of(path))
 
 
+def _checks_ending(scenario: Scenario, *when: str) -> list[str]:
+    return [spec.id for spec in scenario.checks if CHECKS[spec.id].early_end in when]
+
+
 def _checks_final_state(scenario: Scenario) -> bool:
-    return any(spec.id in _FINAL_STATE for spec in scenario.checks)
+    return bool(_checks_ending(scenario, "after the load"))
 
 
 def _demands_catch_up(spec: CheckSpec) -> bool:

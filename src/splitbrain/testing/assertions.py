@@ -40,16 +40,6 @@ from splitbrain.testing.repeat_commands import note_how_to_repeat, repeat_if_tes
 
 __all__ = ["check", "check_regression", "run"]
 
-_TIMING_CHECKS = (
-    "converged",
-    "eventual",
-    "finally",
-    recovers.NAME,
-    "strong-accuracy",
-    "training-goodput",
-)
-"""Checks that depend on timing although they require no time bound."""
-
 
 def run(scenario: Mapping[str, Any], seed: int | None = None) -> RunResult:
     """Run a generated scenario without a trace, and without asserting anything.
@@ -379,7 +369,7 @@ def _with_safety_checks(scenario: Scenario) -> Scenario:
         replace(spec, parameters={k: v for k, v in spec.parameters.items() if k != "bound_us"})
         for spec in scenario.checks
         if spec.id in CHECKS
-        and spec.id not in _TIMING_CHECKS
+        and not CHECKS[spec.id].depends_on_timing
         and CHECKS[spec.id].parameters.get("bound_us", 0) == 0
     )
     return replace(scenario, checks=checks, metrics=())
