@@ -94,8 +94,8 @@ class EarlyEnd:
             return False
         if not _are_clients_served(run, calm):
             return False
-        results = evaluate_only(run, _checks_ending(run.scenario, "once it holds", "after the load"))
-        return all(result.verdict == "ok" for _, result in results)
+        awaited = _checks_ending(run.scenario, "once it holds", "after the load")
+        return all(result.verdict == "ok" for _, result in evaluate_only(run, awaited))
 
     def _have_followers_caught_up(self, run: RunResult) -> bool:
         """Return whether each live server has committed what any had at the last examination."""
