@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import replace
-from functools import partial
 from math import ceil, log
 from typing import Any
 
@@ -37,118 +36,120 @@ def detector_guarantees(
     scenario: Scenario, node: Any, conditions: Conditions
 ) -> Iterator[Guarantee]:
     """Yield the guarantees of each of a node's detectors."""
-    interval_us = node.interval_us
-    network = conditions.network
-    arrivals = arrivals_of(scenario, conditions, interval_us, node.estimator_reset_gap_us)
-    first_beat = node.first_beat_us or 0
-    first_beat_us = first_beat if isinstance(first_beat, int) else first_beat[1]
-    # A late start delays every heartbeat, for an estimator that expects them at fixed times.
-    late_us = max(0, first_beat_us - interval_us)
-    delayed = Network(network.fastest_us + late_us, network.slowest_us + late_us, network.loss)
-    arrivals = replace(arrivals, network=delayed)
-    grace_us = 0 if is_default(node.initial_grace_us) else node.initial_grace_us or 0
-    # The last heartbeat before a crash, or the first after a fault, is up to this far away.
-    heard_us = max(interval_us, first_beat_us) + network.slowest_us
-    unmodelled = first_reason(*_why_unmodelled(scenario, node, conditions))
-    orphaned = _why_orphaned(scenario, conditions)
-    has_crash = bool(conditions.max_down or conditions.nemesis_us)
-    longest_outage_us = _longest_outage_us(scenario) if scenario.release.demands_service else 0
-    hidden = Reason.HIDDEN_OUTAGE(delay=format_duration(arrivals.stale_us))
-
     for name, fresh in node.detectors:
-        longest_us, mistaken_us, unbounded = timeouts_of(fresh, arrivals)
-        unknown = unmodelled or unbounded
+        detector = _Detector(scenario, node, conditions, name, fresh)
+        for derive in (_perfection, _completeness, _timeliness, _accuracy):
+            yield replace(derive(detector), detector=name if len(node.detectors) > 1 else "")
+
+
+class _Detector:
+    """One detector's time bounds in a scenario, and the reasons against each guarantee, or ""."""
+
+    def __init__(
+        self, scenario: Scenario, node: Any, conditions: Conditions, name: str, fresh: Estimator
+    ) -> None:
+        self.scenario, self.node, self.conditions = scenario, node, conditions
+        self.has_crash = bool(conditions.max_down or conditions.nemesis_us)
+        self.outage_us = _longest_outage_us(scenario) if scenario.release.demands_service else 0
+        self.arrivals, self.heard_us = _heartbeats(scenario, node, conditions)
+
+        longest_us, mistaken_us, unbounded = timeouts_of(fresh, self.arrivals)
         first_us = 0 if unbounded else node.first_heartbeat_timeout_us(name)
+        grace_us = 0 if is_default(node.initial_grace_us) else node.initial_grace_us or 0
         # The trial heartbeats are a sample. In particular they have no jitter, from which an
         # estimator may learn a somewhat longer timeout, so leave a margin.
         timeout_us = max(longest_us, first_us, grace_us) * 11 // 10
-        detection_us = timeout_us + heard_us + 2 * (node.max_local_pause_us or 0)
-        bound_us = max(detection_us, (mistaken_us or 0) + 2 * heard_us)
-        unsettled = first_reason(unknown, conditions.endless)
-        too_short = _why_too_short(fresh, arrivals) if mistaken_us is None else ""
-        inaccurate = first_reason(
-            conditions.byzantine, conditions.endless, conditions.lossy, unknown, too_short
-        )
-        incomplete = unknown or orphaned
-        guarantee = partial(Guarantee, detector=name if len(node.detectors) > 1 else "")
-
-        # Where only one half of ◇P can be demanded, that half replaces it.
-        has_only_completeness = bool(inaccurate) and not incomplete
-        imperfect = inaccurate or incomplete
+        self.detection_us = timeout_us + self.heard_us + 2 * (node.max_local_pause_us or 0)
+        self.bound_us = max(self.detection_us, (mistaken_us or 0) + 2 * self.heard_us)
         # Detection counts from a crash, when a fault may be holding back heartbeats.
-        timely_us = bound_us + arrivals.stale_us
-        is_outage_long = longest_outage_us > conditions.with_drift(timely_us) and not unknown
-        untimely = first_reason(unsettled, too_short, orphaned)
-        visible = _visible_check(scenario, node, conditions, detection_us, is_hasty=bool(too_short))
-        # The bound of completeness is known, but no outage lasts that long.
-        has_only_short_outages = (
-            visible == "strong-completeness"
-            and has_only_completeness
-            and not has_crash
-            and not (is_outage_long and not untimely)
-        )
-        if has_only_completeness and not (has_crash or has_only_short_outages):
-            aside = "completeness alone needs a node that crashes for good"
-            imperfect = with_aside(imperfect, aside)
-        yield guarantee(
-            "eventually-perfect",
-            bound_us,
-            imperfect,
-            lacks_only_bound=visible == "eventually-perfect",
-        )
-        lacks_completeness_bound = visible == "strong-completeness" and bool(unknown)
-        yield guarantee(
-            "strong-completeness",
-            detection_us + arrivals.stale_us,
-            incomplete,
-            is_in_auto=(has_only_completeness and has_crash) or lacks_completeness_bound,
-            why_not_in_auto=Reason.SHORT_OUTAGE() if has_only_short_outages else "",
-            lacks_only_bound=lacks_completeness_bound or has_only_short_outages,
-        )
-        # The checks above look only at the nodes that stay down.
-        is_outage_hidden = bound_us < longest_outage_us and not (is_outage_long or unknown)
-        has_untimed_outage = (
-            bool(unknown)
-            and longest_outage_us > interval_us
-            and scenario.release.checks_all_unknown_bounds
-        )
-        is_hasty = bool(too_short) and not unbounded
-        is_ruled_out = bool(conditions.byzantine or conditions.endless or is_hasty or orphaned)
-        yield guarantee(
-            "timely-detection",
-            timely_us,
-            untimely,
-            is_in_auto=is_outage_long or has_untimed_outage,
-            lacks_only_bound=has_untimed_outage and not is_ruled_out,
-            why_not_in_auto=hidden if is_outage_hidden else "",
-            options=_tolerated_mistakes(scenario, arrivals, heard_us),
-        )
-        lacks_accuracy_bound = visible == "eventual-strong-accuracy" and bool(unknown)
-        yield guarantee(
-            "eventual-strong-accuracy",
-            bound_us,
-            inaccurate,
-            is_in_auto=(bool(orphaned) and not inaccurate) or lacks_accuracy_bound,
-            lacks_only_bound=lacks_accuracy_bound,
-        )
+        self.timely_us = self.bound_us + self.arrivals.stale_us
+
+        self.unknown = first_reason(*_why_unmodelled(scenario, node, conditions), unbounded)
+        self.orphaned = _why_orphaned(scenario, conditions)
+        self.too_short = _why_too_short(fresh, self.arrivals) if mistaken_us is None else ""
+        self.is_hasty = bool(self.too_short) and not unbounded
+        lasting = first_reason(conditions.byzantine, conditions.endless, conditions.lossy)
+        self.inaccurate = first_reason(lasting, self.unknown, self.too_short)
+        self.incomplete = self.unknown or self.orphaned
+        self.untimely = self.unknown or conditions.endless or self.too_short or self.orphaned
+        self.is_only_complete = bool(self.inaccurate) and not self.incomplete
+        self.is_outage_long = self.outage_us > conditions.with_drift(self.timely_us)
 
 
-def _visible_check(
-    scenario: Scenario, node: Any, conditions: Conditions, detection_us: int, *, is_hasty: bool
-) -> str:
-    """Return the strongest check that a run can be seen to meet without a bound, or "".
+def _heartbeats(scenario: Scenario, node: Any, conditions: Conditions) -> tuple[Arrivals, int]:
+    """Return the worst arrivals, and how far from a crash or a fault the nearest one can be."""
+    network = conditions.network
+    arrivals = arrivals_of(scenario, conditions, node.interval_us, node.estimator_reset_gap_us)
+    first_beat = node.first_beat_us or 0
+    first_beat_us = first_beat if isinstance(first_beat, int) else first_beat[1]
+    # A late start delays every heartbeat, for an estimator that expects them at fixed times.
+    late_us = max(0, first_beat_us - node.interval_us)
+    delayed = Network(network.fastest_us + late_us, network.slowest_us + late_us, network.loss)
+    return replace(arrivals, network=delayed), node.interval_us + delayed.slowest_us
 
-    A detector ``is_hasty`` if its timeout can be too short for a heartbeat that is on time.
-    """
-    if conditions.byzantine or not scenario.release.checks_unknown_bounds:
+
+def _perfection(d: _Detector) -> Guarantee:
+    """Demand ◇P. Where only one half of it can be demanded, that half replaces it."""
+    unless = d.inaccurate or d.incomplete
+    if d.is_only_complete and not (d.has_crash or _has_only_short_outages(d)):
+        unless = with_aside(unless, "completeness alone needs a node that crashes for good")
+    is_visible = _visible_check(d) == "eventually-perfect"
+    return Guarantee("eventually-perfect", d.bound_us, unless, lacks_only_bound=is_visible)
+
+
+def _completeness(d: _Detector) -> Guarantee:
+    lacks_bound = bool(d.unknown) and _visible_check(d) == "strong-completeness"
+    has_only_short_outages = _has_only_short_outages(d)
+    return Guarantee(
+        "strong-completeness",
+        d.detection_us + d.arrivals.stale_us,
+        d.incomplete,
+        is_in_auto=(d.is_only_complete and d.has_crash) or lacks_bound,
+        why_not_in_auto=Reason.SHORT_OUTAGE() if has_only_short_outages else "",
+        lacks_only_bound=lacks_bound or has_only_short_outages,
+    )
+
+
+def _timeliness(d: _Detector) -> Guarantee:
+    """Demand that an outage is detected. The other checks look only at nodes that stay down."""
+    options = _tolerated_mistakes(d.scenario, d.arrivals, d.heard_us)
+    timely = Guarantee("timely-detection", d.timely_us, d.untimely, options=options)
+    if d.unknown:
+        is_due = d.outage_us > d.node.interval_us and d.scenario.release.checks_all_unknown_bounds
+        is_ruled_out = d.conditions.byzantine or d.conditions.endless or d.is_hasty or d.orphaned
+        return replace(timely, is_in_auto=is_due, lacks_only_bound=is_due and not is_ruled_out)
+    if d.bound_us < d.outage_us and not d.is_outage_long:
+        hidden = Reason.HIDDEN_OUTAGE(delay=format_duration(d.arrivals.stale_us))
+        return replace(timely, is_in_auto=False, why_not_in_auto=hidden)
+    return replace(timely, is_in_auto=d.is_outage_long)
+
+
+def _accuracy(d: _Detector) -> Guarantee:
+    lacks_bound = bool(d.unknown) and _visible_check(d) == "eventual-strong-accuracy"
+    return Guarantee(
+        "eventual-strong-accuracy",
+        d.bound_us,
+        d.inaccurate,
+        is_in_auto=(bool(d.orphaned) and not d.inaccurate) or lacks_bound,
+        lacks_only_bound=lacks_bound,
+    )
+
+
+def _has_only_short_outages(d: _Detector) -> bool:
+    """Return whether the bound of completeness is known, but no outage lasts that long."""
+    is_timed = d.has_crash or (d.is_outage_long and not d.untimely)
+    return d.is_only_complete and not is_timed and _visible_check(d) == "strong-completeness"
+
+
+def _visible_check(d: _Detector) -> str:
+    """Return the strongest check that a run can be seen to meet without a bound, or ""."""
+    if d.conditions.byzantine or not d.scenario.release.checks_unknown_bounds:
         return ""
-    has_crash = bool(conditions.max_down or conditions.nemesis_us)
-    outage_us = _longest_outage_us(scenario)
-    is_complete = node.initial_grace_us is not None and not _why_orphaned(scenario, conditions)
-    if is_hasty or conditions.endless or conditions.lossy or conditions.has_heavy_tail:
-        may_detect = has_crash or outage_us > node.interval_us
+    is_complete = d.node.initial_grace_us is not None and not d.orphaned
+    if d.too_short or d.conditions.endless or d.conditions.lossy or d.conditions.has_heavy_tail:
+        may_detect = d.has_crash or d.outage_us > d.node.interval_us
         return "strong-completeness" if is_complete and may_detect else ""
-    if is_complete and (has_crash or outage_us > detection_us):
+    if is_complete and (d.has_crash or d.outage_us > d.detection_us):
         return "eventually-perfect"
     return "eventual-strong-accuracy"
 
