@@ -46,6 +46,7 @@ from splitbrain.scenarios.reading.graphs import GRAPH_OPTIONS, names_graph, warn
 from splitbrain.scenarios.reading.likely_mistakes import ambiguous_links, misplaced_keys
 from splitbrain.scenarios.reading.overrides import (
     format_assignment,
+    overridden_checks,
     parse_assignment,
     with_overrides,
 )
@@ -66,11 +67,7 @@ from splitbrain.scenarios.searches.class_fitting import (
     portable_file_for,
 )
 from splitbrain.scenarios.searches.files import PORTABLE, file_in_release
-from splitbrain.scenarios.searches.own_checks import (
-    overridden_checks,
-    with_overrides_recorded,
-    with_own_checks,
-)
+from splitbrain.scenarios.searches.own_checks import with_overrides_recorded, with_own_checks
 from splitbrain.scenarios.searches.table import CORE_PORTABLE_FILES, SEARCHES, STORE_SEARCH
 from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.programs.command.keys import remembering_trust

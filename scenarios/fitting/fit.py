@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
-from contextlib import suppress
+from collections.abc import Mapping
 from typing import Any
 
 from splitbrain.scenarios.fitting.dependent_settings import in_pinning_order, with_default_pinned
@@ -20,11 +19,11 @@ from splitbrain.scenarios.fitting.times import (
 )
 from splitbrain.scenarios.process.class_under_test import ClassUnderTest
 from splitbrain.scenarios.process.parameters import spellings
-from splitbrain.scenarios.reading.overrides import with_overrides
-from splitbrain.scenarios.reading.setting_paths import Raw, check_id, resolve_path
+from splitbrain.scenarios.reading.overrides import overridden_checks, resolved_paths, with_overrides
+from splitbrain.scenarios.reading.setting_paths import Raw, check_id
 from splitbrain.scenarios.releases import release_in
 from splitbrain.scenarios.runs.fitting_record import FITTED, Fitting
-from splitbrain.sim.validation import FieldError, Path
+from splitbrain.sim.validation import Path
 
 
 def with_fitted_overrides(
@@ -38,7 +37,7 @@ def with_fitted_overrides(
         ScenarioError: If the path of an override is invalid.
     """
     unfitted = with_overrides(raw, changes)
-    overridden = list(_resolved_paths(unfitted, changes))
+    overridden = list(resolved_paths(unfitted, changes))
     own_parameters = [path for path in overridden if path[0] == "parameters"]
     defaults = [
         default
@@ -69,18 +68,13 @@ def with_fitted_overrides(
     for default in in_pinning_order(defaults) if release.fits_defaults_together else defaults:
         fitted = with_default_pinned(fitted, bundled, default)
     fitted = with_overrides(fitted, changes)
+    own_checks = (str(check_id(entry)) for entry in overridden_checks(fitted, changes))
     record = Fitting(
         defaults=tuple(default.key for default in defaults),
         time_factor=float(factors.schedule),
-        own_checks=_changed_checks(fitted, changes),
+        own_checks=tuple(dict.fromkeys(own_checks)),
     )
     return {**fitted, FITTED: record.to_value()}
-
-
-def _resolved_paths(raw: Raw, changes: Mapping[str, Any]) -> Iterator[Path]:
-    for path in changes:
-        with suppress(FieldError):  # a later override has replaced what this one changed
-            yield resolve_path(raw, path)
 
 
 def _is_overridden(keys: tuple[str, ...], paths: list[Path], changed: Raw) -> bool:
@@ -88,14 +82,3 @@ def _is_overridden(keys: tuple[str, ...], paths: list[Path], changed: Raw) -> bo
     if ("parameters",) in paths:
         return any(key in keys for key in changed["parameters"] or ())
     return any(path[1] in keys for path in paths)
-
-
-def _changed_checks(raw: Raw, changes: Mapping[str, Any]) -> tuple[str, ...]:
-    checks = raw.get("checks")
-    if not isinstance(checks, list):
-        return ()
-    changed = []
-    for path in _resolved_paths(raw, changes):
-        if path[0] == "checks":
-            changed += checks if len(path) == 1 else [checks[int(path[1])]]
-    return tuple(dict.fromkeys(str(check_id(check)) for check in changed))

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from copy import deepcopy
 from typing import Any
@@ -36,7 +36,7 @@ from splitbrain.scenarios.reading.setting_paths import (
 from splitbrain.scenarios.reading.yaml import read_yaml
 from splitbrain.scenarios.reading.yaml_events import UnreadableError
 from splitbrain.scenarios.releases import release_in
-from splitbrain.sim.validation import FieldError, unknown_name_error
+from splitbrain.sim.validation import FieldError, Path, unknown_name_error
 
 _OFF = "off"
 
@@ -110,6 +110,23 @@ def with_overrides(raw: Mapping[str, Any], changes: Mapping[str, Any]) -> Raw:
     if errors:
         raise _override_error(*errors)
     return changed
+
+
+def resolved_paths(raw: Raw, changes: Mapping[str, Any]) -> Iterator[Path]:
+    """Yield the paths that overrides have set in ``raw``."""
+    for written in changes:
+        with suppress(FieldError):  # a later override has replaced what this one changed
+            yield resolve_path(raw, written)
+
+
+def overridden_checks(raw: Raw, changes: Mapping[str, Any]) -> list[Any]:
+    """Return the entries of ``checks`` that overrides have set."""
+    checks = raw.get("checks")
+    entries: list[Any] = []
+    for path in resolved_paths(raw, changes):
+        if path[0] == "checks" and isinstance(checks, list):
+            entries += checks if len(path) == 1 else checks[int(path[1]) :][:1]
+    return entries
 
 
 def _override_error(*errors: FieldError) -> ScenarioError:

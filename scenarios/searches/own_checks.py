@@ -6,17 +6,17 @@ only a scenario's data, in which an override looks like anything else.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
-from contextlib import suppress
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.model import split_entry
-from splitbrain.scenarios.reading.setting_paths import Raw, check_id, resolve_path
+from splitbrain.scenarios.reading.overrides import overridden_checks, resolved_paths
+from splitbrain.scenarios.reading.setting_paths import Raw, check_id
 from splitbrain.scenarios.releases import release_in
 from splitbrain.scenarios.runs.fitting_record import FITTED, Fitting, parse_fitting
-from splitbrain.sim.validation import FieldError, Path
+from splitbrain.sim.validation import FieldError
 
 # Overrides of these keys leave the settings for which the bounds of a search were written.
 _NOT_SETTINGS = ("protocol", "mistake", "checks", "seeds", "release", "metrics", "name", "title")
@@ -24,20 +24,10 @@ _NOT_SETTINGS = ("protocol", "mistake", "checks", "seeds", "release", "metrics",
 
 def with_overrides_recorded(data: Raw, changes: Mapping[str, Any]) -> Raw:
     """Mark the data of a search, if its settings are no longer those of its bounds."""
-    has_other_settings = any(path[0] not in _NOT_SETTINGS for path in _paths(data, changes))
+    has_other_settings = any(path[0] not in _NOT_SETTINGS for path in resolved_paths(data, changes))
     if has_other_settings or _record_in(data).has_other_settings:
         return with_own_checks(data, overridden_checks(data, changes))
     return data
-
-
-def overridden_checks(data: Raw, changes: Mapping[str, Any]) -> list[Any]:
-    """Return the entries of ``checks`` that overrides have set."""
-    checks = data.get("checks")
-    entries: list[Any] = []
-    for path in _paths(data, changes):
-        if path[0] == "checks" and isinstance(checks, list):
-            entries += checks if len(path) == 1 else checks[int(path[1]) :][:1]
-    return entries
 
 
 def with_own_checks(data: Raw, entries: Sequence[Any]) -> Raw:
@@ -56,12 +46,6 @@ def _record_in(data: Raw) -> Fitting:
         return parse_fitting(data.get(FITTED))
     except FieldError:  # there is none
         return Fitting()
-
-
-def _paths(data: Raw, changes: Mapping[str, Any]) -> Iterator[Path]:
-    for written in changes:
-        with suppress(FieldError):  # a later override has replaced what this one changed
-            yield resolve_path(data, written)
 
 
 def _name_of(entry: object) -> str:
