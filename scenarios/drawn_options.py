@@ -81,6 +81,14 @@ def _tuning(words: str, parameter: str, plain: object) -> Option:
     return Option(words, {f"parameters.{parameter}": plain}, scope="tuning")
 
 
+def _uncalled(*entries: int) -> dict[str, int]:
+    return {f"workload.{entry}.times": 1 for entry in entries}
+
+
+# Entries of `workload` in `fuzz-raft`. Users' overrides address them too, so they never move.
+_MEMBERSHIP_CHANGES = (0, 1, 2, 3, 5, 6, 7)  # 4 only leaves a joint configuration
+_TRANSFERS = (8, 9)
+_SNAPSHOTS = 10
 _WRONG_CLOCKS = Option("wrong clocks", {"clocks": None})
 _PAUSE_GUARD = Option(
     "the pause guard",
@@ -91,26 +99,18 @@ _PAUSE_GUARD = Option(
 _RAFT = (
     Option(
         "snapshots",
-        {"parameters.snapshot_every": 0, "workload.10.times": 1},
+        {"parameters.snapshot_every": 0, **_uncalled(_SNAPSHOTS)},
         scope="major",
         operation="TakeSnapshot",
     ),
     Option(
         "membership changes or learners",
         {"draw.membership": "off"},
-        {
-            **{f"workload.{entry}.times": 1 for entry in (0, 1, 2, 3, 5, 6, 7)},
-            "parameters.learners": [],
-            "parameters.voters": None,
-        },
+        {**_uncalled(*_MEMBERSHIP_CHANGES), "parameters.learners": [], "parameters.voters": None},
         scope="major",
         operation="ChangeMembership",
     ),
-    Option(
-        "leadership transfer",
-        {"workload.8.times": 1, "workload.9.times": 1},
-        operation="TransferLeadership",
-    ),
+    Option("leadership transfer", _uncalled(*_TRANSFERS), operation="TransferLeadership"),
     Option(
         {"lease": "lease reads", "log": "reads through the log"}.get, {"parameters.reads": "index"}
     ),

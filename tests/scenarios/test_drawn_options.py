@@ -98,3 +98,13 @@ def test_a_run_lists_its_options_in_words() -> None:
     assert describe_drawn_options(run.scenario).startswith("presumed commit")
     assert line.startswith("drawn: presumed commit")
     assert len(line) <= WIDTH
+
+
+def test_an_option_addresses_the_workload_entries_of_its_operation() -> None:
+    workload = read_raw("fuzz-raft")["workload"]
+    for option in (one for one in OPTIONS["fuzz-raft"] if one.operation):
+        assert {path for path in option.plain_values if path.startswith("workload.")} == {
+            f"workload.{index}.times"
+            for index, entry in enumerate(workload)
+            if entry["invoke"] == option.operation and entry.get("with") != {"changes": []}
+        }
