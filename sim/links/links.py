@@ -23,7 +23,7 @@ from splitbrain.sim.units import (
     parse_probability,
     parse_size,
 )
-from splitbrain.sim.validation import FieldError, Fields, check_probability
+from splitbrain.sim.validation import FieldError, Fields, check_probability, parse_flag
 
 CorruptMode = Literal["drop", "deliver"]
 
@@ -153,12 +153,6 @@ def _parse_corrupt_mode(value: object) -> CorruptMode:
     return cast(CorruptMode, value)
 
 
-def _parse_flag(value: object) -> bool:
-    if isinstance(value, bool):
-        return value
-    raise FieldError(value, "true or false")
-
-
 def _make_optional_parser(parse: Callable[[object], object]) -> Callable[[object], object]:
     return lambda value: None if value is None else parse(value)
 
@@ -174,7 +168,7 @@ _PARSERS: Mapping[str, tuple[str, Callable[[object], object]]] = {
     "corrupt_mode": ("corrupt_mode", _parse_corrupt_mode),
     "bandwidth": ("bandwidth_bps", _make_optional_parser(parse_bandwidth)),
     "queue": ("queue_bytes", _make_optional_parser(parse_size)),
-    "fifo": ("fifo", _parse_flag),
+    "fifo": ("fifo", parse_flag),
     "recording": ("recording", _make_optional_parser(parse_playback)),
 }
 LINK_KEYS = tuple(_PARSERS)
