@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING
 
+from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain._runtime.text import join_with_and
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.traffic.client_nodes import NodeTraffic
@@ -29,12 +30,17 @@ _KEYS_OF_GENERATED_TRAFFIC = (
 
 def ignored_settings(run: RunResult) -> tuple[str, ...]:
     """Return one line for each setting that had no way to act in a finished run."""
-    lines = (*ignored_in_any_run(run.scenario), *_unread_damage(run), *_inbox(run))
-    return tuple(dict.fromkeys(lines))
+    return tuple(map(str, ignored_setting_remarks(run)))
 
 
-def ignored_in_any_run(scenario: Scenario) -> Iterator[str]:
-    """Yield those of the lines that need no run. ``scenario`` is the result of ``for_seed``."""
+def ignored_setting_remarks(run: RunResult) -> tuple[Remark, ...]:
+    """Return the `ignored_settings` as records."""
+    remarks = (*ignored_in_any_run(run.scenario), *_unread_damage(run), *_inbox(run))
+    return tuple(dict.fromkeys(remarks))
+
+
+def ignored_in_any_run(scenario: Scenario) -> Iterator[Remark]:
+    """Yield those of the remarks that need no run. ``scenario`` is the result of ``for_seed``."""
     yield from _options_for_programs(scenario)
     yield from _link_settings(scenario)
     yield from _topology_settings(scenario)
@@ -43,7 +49,11 @@ def ignored_in_any_run(scenario: Scenario) -> Iterator[str]:
     yield from _auto_settings(scenario)
 
 
-def _options_for_programs(scenario: Scenario) -> Iterator[str]:
+def _warning(reason: str, advice: str = "") -> Remark:
+    return Remark(reason, Kind.WARNING, advice=advice)
+
+
+def _options_for_programs(scenario: Scenario) -> Iterator[Remark]:
     if scenario.kinds.has_asyncio:
         return
     for fault in scenario.faults:
@@ -51,7 +61,7 @@ def _options_for_programs(scenario: Scenario) -> Iterator[str]:
         if ignored:
             advice = "; ".join(option.instead_for_classes for option in ignored)
             no_effect = _no_effect([option.key for option in ignored])
-            yield f"{no_effect}, because no node runs a program; {advice}"
+            yield _warning(f"{no_effect}, because no node runs a program", advice)
 
 
 def _no_effect(keys: Sequence[str]) -> str:
@@ -67,7 +77,7 @@ def _given_options(fault: Fault) -> Iterator[Option]:
             yield option
 
 
-def _unread_damage(run: RunResult) -> Iterator[str]:
+def _unread_damage(run: RunResult) -> Iterator[Remark]:
     if not any(usage.is_unread and usage.touched for usage in run.usage):
         return
     for entry in run.fault_entries:
@@ -77,26 +87,31 @@ def _unread_damage(run: RunResult) -> Iterator[str]:
         is_unread = bool(damaging) and all(usage.is_unread for usage in damaging)
         if is_unread and entry.is_listed and not is_generated:
             when = "after it" if fault.until_us is None else "before it ends"
-            yield (
+            yield _warning(
                 f"no restart read the disk, so no node noticed this fault: "
-                f"{describe(fault, seconds=True)}; add a `restart` {when}"
+                f"{describe(fault, seconds=True)}",
+                f"add a `restart` {when}",
             )
 
 
-def _link_settings(scenario: Scenario) -> Iterator[str]:
+def _link_settings(scenario: Scenario) -> Iterator[Remark]:
     links = [*scenario.topology.configured_links()]
     delivers_corrupted = [link for link in links if link.corrupt_mode == "deliver"]
     if delivers_corrupted and not any(link.corrupt for link in delivers_corrupted):
-        yield "`corrupt_mode` has no effect, because no message is corrupted; add `corrupt: 1%`"
+        yield _warning(
+            "`corrupt_mode` has no effect, because no message is corrupted", "add `corrupt: 1%`"
+        )
 
 
-def _topology_settings(scenario: Scenario) -> Iterator[str]:
+def _topology_settings(scenario: Scenario) -> Iterator[Remark]:
     written = scenario.raw.get("topology")
     if isinstance(written, Mapping) and written.get("weight") and written.get("mode") != "hops":
-        yield "`weight` has no effect, because only neighbours communicate; add `mode: hops`"
+        yield _warning(
+            "`weight` has no effect, because only neighbours communicate", "add `mode: hops`"
+        )
 
 
-def _scripted_traffic(scenario: Scenario) -> Iterator[str]:
+def _scripted_traffic(scenario: Scenario) -> Iterator[Remark]:
     if scenario.traffic is None or not scenario.traffic.calls or scenario.from_auto_nemesis:
         return
     written = scenario.raw.get("traffic")
@@ -104,34 +119,37 @@ def _scripted_traffic(scenario: Scenario) -> Iterator[str]:
     if isinstance(scenario.traffic, NodeTraffic):
         given -= {"from", "until"}  # they also say when the final reads begin
     if ignored := [key for key in _KEYS_OF_GENERATED_TRAFFIC if key in given]:
-        yield (
-            f"in traffic, {_no_effect(ignored)}, because `calls` replaces the generated "
-            "operations; to have both, write `also` for `calls`"
+        yield _warning(
+            f"in traffic, {_no_effect(ignored)}, because `calls` replaces the generated operations",
+            "to have both, write `also` for `calls`",
         )
 
 
-def _inbox(run: RunResult) -> Iterator[str]:
+def _inbox(run: RunResult) -> Iterator[Remark]:
     scenario = run.scenario
     if scenario.inbox is None or scenario.has_optional_faults or scenario.kinds.has_programs:
         return
     may_hold_up = any(fault.affects == "speed" or fault.stops == "pause" for fault in run.plan)
     if scenario.service is None and not may_hold_up:
-        yield (
-            "`inbox` has no effect, because steps take no time and no message waits; add "
-            "`service`, or a `slow` or `pause` fault"
+        yield _warning(
+            "`inbox` has no effect, because steps take no time and no message waits",
+            "add `service`, or a `slow` or `pause` fault",
         )
 
 
-def _loss_until(scenario: Scenario) -> Iterator[str]:
+def _loss_until(scenario: Scenario) -> Iterator[Remark]:
     if scenario.loss_until_us is None or scenario.link_losses_end_us is not None:
         return
     if scenario.has_lossy_links:
-        yield (
+        yield _warning(
             f'with `release: "{scenario.release}"`, `loss_until` ends neither a `burst` nor a loss '
-            "in `topology`; remove `release` to end them"
+            "in `topology`",
+            "remove `release` to end them",
         )
     else:
-        yield "`loss_until` has no effect, because no link has a `loss` or a `burst`; add one"
+        yield _warning(
+            "`loss_until` has no effect, because no link has a `loss` or a `burst`", "add one"
+        )
 
 
 def _lost_its_generated_faults(scenario: Scenario) -> bool:
@@ -144,7 +162,7 @@ def _lost_its_generated_faults(scenario: Scenario) -> bool:
     return is_example and scenario.time_scale_us is not None
 
 
-def _auto_settings(scenario: Scenario) -> Iterator[str]:
+def _auto_settings(scenario: Scenario) -> Iterator[Remark]:
     if scenario.from_auto_nemesis or scenario.has_generated_faults:
         return
     if _lost_its_generated_faults(scenario):
@@ -153,8 +171,8 @@ def _auto_settings(scenario: Scenario) -> Iterator[str]:
         return
     # An assumption that only rules a fault out, such as `loss: false`, promises no test of it.
     if any(value not in (False, "none") for value in scenario.assumptions.values()):
-        yield "`assumptions` has no effect on a run without `nemesis: auto`"
+        yield _warning("`assumptions` has no effect on a run without `nemesis: auto`")
     sets_rounds = any(check.id in _CHECKS_THAT_READ_TIME_SCALE for check in scenario.checks)
     paces_commands = "log" in scenario.kinds.watched
     if scenario.time_scale_us is not None and not (sets_rounds or paces_commands):
-        yield "`time_scale` has no effect on this run without `nemesis: auto`"
+        yield _warning("`time_scale` has no effect on this run without `nemesis: auto`")

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from splitbrain._runtime.remarks import Kind, Remark, of_kind
 from splitbrain._runtime.text import join_first, pluralize
 from splitbrain.scenarios.checks.activity_advice import refused_script_warnings
-from splitbrain.scenarios.ignored_settings import ignored_in_any_run, ignored_settings
+from splitbrain.scenarios.ignored_settings import ignored_in_any_run, ignored_setting_remarks
 from splitbrain.scenarios.misleading_settings import misleading_settings
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.parameters import start_parameters
@@ -35,7 +35,8 @@ def setup_remarks(run: RunResult) -> tuple[Remark, ...]:
     found += misleading_settings(run.scenario)
     found += short_timeout_warnings(run)
     found += of_kind(Kind.WARNING, (*_dead_relay_warnings(run), *_cut_fault_warnings(run)))
-    found += of_kind(Kind.WARNING, (*refused_script_warnings(run), *ignored_settings(run)))
+    found += of_kind(Kind.WARNING, refused_script_warnings(run))
+    found += ignored_setting_remarks(run)
     return tuple(dict.fromkeys(found))
 
 
@@ -43,7 +44,7 @@ def warnings_without_run(scenario: Scenario) -> tuple[str, ...]:
     """Return the warnings that a loaded scenario gets with every seed."""
     is_fixed = scenario.draw is None
     ignored = ignored_in_any_run(scenario.for_seed(scenario.seeds[0])) if is_fixed else ()
-    return tuple(dict.fromkeys((*map(str, misleading_settings(scenario)), *ignored)))
+    return tuple(dict.fromkeys(map(str, (*misleading_settings(scenario), *ignored))))
 
 
 def _dead_relay_warnings(run: RunResult) -> Iterator[str]:

@@ -89,11 +89,7 @@ class Reason(Enum):
     ENDLESS = _Template("{fault} never ends", "give it a length with `for`")
     UNCERTAIN_END = _Template("{fault} is not sure to end", "give it a length with `for`")
     REPEATS = _Template("{fault} repeats until the end of the run", "limit it with `until`")
-    TOLERATED = _Template(
-        "{fault} has no end",
-        "`recovers` checks instead that a majority serves, or a note says why it cannot, and "
-        "only then must the fault end",
-    )
+    TOLERATED = _Template("{fault} has no end", "`recovers` checks the service instead, if it can")
     PINNED = _Template(
         "{fault} has no end, and pinned clients may not reach the majority",
         "give it a length with `for`, or let `recovers` check the service with `traffic.pinned:"

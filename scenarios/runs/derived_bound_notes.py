@@ -47,7 +47,7 @@ def derived_bound_remarks(
         f"{cls.__name__} is slower by design, write a bound of your own, as in "
         f"`checks: {format_flow(checks)}`"
     )
-    condition = "it is slower by design than the bundled class, whose bound this is"
+    condition = "the bundled class's bound is too short by design"
     yield Remark(condition, Kind.RELAXATION, remedy=remedy, sentence=sentence)
 
 

@@ -15,7 +15,14 @@ from splitbrain._runtime import shell
 from splitbrain._runtime.text import join_first, pluralize, truncate
 from splitbrain.report.assumptions import supposition_lines
 from splitbrain.report.explanation import explain, without_reruns
-from splitbrain.report.explanation.brief import WIDTH, first_few, wrapped
+from splitbrain.report.explanation.brief import (
+    WIDTH,
+    cause_lines,
+    first_few,
+    story_lines,
+    violation_lines,
+    wrapped,
+)
 from splitbrain.report.metrics_brief import brief_metric_lines
 from splitbrain.report.number_format import format_timestamp
 from splitbrain.report.remarks import Remarks
@@ -78,22 +85,25 @@ def heading_lines(run: RunResult) -> Iterator[str]:
         yield _drawn_line(scenario)
     if scenario.environment:
         yield from wrapped(describe_environment(scenario.environment))
-    yield from description_lines(run)
+    if not scenario.has_optional_faults:  # that of a search is about all its seeds
+        yield from description_lines(run)
 
 
 def after_heading(run: RunResult, details: Iterable[str] | None = None) -> Iterator[str]:
     """Yield the story, the verdict, the cause, any ``details`` of ``--verbose``, and the remedy."""
     remarks = Remarks(run.verdict.verdict, remarks_on(run))
     explanation = explain(run)
-    if story := [*timeline(run).lines()]:
-        yield from ("", *story)
+    story = timeline(run).lines() if explanation is None else story_lines(explanation)
+    if rows := [*story]:
+        yield from ("", *rows)
     if metrics := [*brief_metric_lines(run.to_json())]:
         yield from ("", *first_few(metrics, _MAX_METRIC_LINES, "lines of metrics"))
     yield ""
     if explanation is not None:
-        yield from _labelled("violated", f"{explanation.check}: {explanation.property}")
+        yield from violation_lines(explanation)
         yield from remarks.lines()
-        yield from explanation.brief_lines(faults=False)
+        if cause := [*cause_lines(explanation)]:
+            yield from ("", *cause)
     elif run.passed:
         yield from _labelled("ok", _name_checks(run))
         yield from remarks.lines()

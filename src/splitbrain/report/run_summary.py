@@ -16,7 +16,7 @@ from splitbrain.report.explanation import explain
 from splitbrain.report.metrics import metric_lines
 from splitbrain.report.number_format import count
 from splitbrain.report.run_brief import VERDICT_LABELS as VERDICT_LABELS
-from splitbrain.report.run_brief import after_heading, heading_lines, plot_lines
+from splitbrain.report.run_brief import after_heading, description_lines, heading_lines, plot_lines
 from splitbrain.report.run_brief import replay_command as replay_command
 from splitbrain.report.run_brief import scenario_heading as scenario_heading
 from splitbrain.report.run_brief import without_module as without_module
@@ -87,12 +87,15 @@ def _setup(run: RunResult) -> Iterator[str]:
         yield f"nemesis: auto, time scale {scale}, {faults} {noun}"
     if scenario.drawn:
         yield f"drawn: {format_settings(scenario.drawn)}"
+    if scenario.has_optional_faults:
+        yield from description_lines(run)
 
 
 def _verdicts(run: RunResult, explanation: Explanation | None, folder: str) -> Iterator[str]:
     """Yield the first violation's explanation and a table of checks."""
     if explanation is not None:
-        yield from ("", *run.timeline.lines())  # with the faults that the story omits
+        if whole := [*run.timeline.lines()]:  # it has the faults that the story omits
+            yield from ("", "the whole run", *whole)
         yield from ("", *explanation.lines(wrap=True))
         if explanation.steps and run.cluster.recorder is not None:
             span = f"id={explanation.steps[0].event}..{explanation.steps[-1].event}"

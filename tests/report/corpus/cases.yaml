@@ -1,0 +1,95 @@
+# A case is a scenario, which gets `checks: auto`, or `run` with the arguments of `splitbrain run`.
+raft-demo: {run: [raft]}
+heartbeat-demo: {run: [heartbeat]}
+phi-accrual-demo: {run: [phi-accrual]}
+gossip-demo: {run: [gossip]}
+commit-demo: {run: [2pc]}
+demo-with-a-long-timeout: {run: [heartbeat, timeout=7s]}
+demo-cut-short: {run: [heartbeat, duration=32s]}
+search-seed: {run: [fuzz-2pc]}
+
+leader-crashes: {protocol: raft, nodes: 3, faults: [{at: 1s, for: 1s, crash: leader}]}
+leader-is-cut-off: {protocol: raft, nodes: 3, faults: [{at: 1s, partition: {isolate: leader}}]}
+followers-pause: {protocol: raft, nodes: 3, faults: [{at: 1s, for: 1s, pause: follower}]}
+majority-stays-down: {protocol: raft, nodes: 3, faults: [{at: 1s, crash: [n1, n2]}]}
+lossy-raft: {protocol: raft, nodes: 3, link: {loss: 5%}, duration: 4s}
+distant-raft:
+  {protocol: raft, nodes: 3, link: {latency: 150ms}, duration: 6s, traffic: {clients: 1, think: 1s}}
+raft-without-jitter:
+  protocol: raft
+  nodes: 3
+  parameters: {election_timeout: 1s}
+  duration: 6s
+  traffic: {clients: 1, think: 1s}
+write-and-read:
+  protocol: raft
+  nodes: 3
+  workload:
+    - {at: 1s, node: leader, invoke: Put, with: {key: x, value: 1}}
+    - {at: 2s, node: leader, invoke: Get, with: {key: x}}
+
+crash-is-detected: {protocol: heartbeat, nodes: 3, faults: [{at: 5s, crash: n2}]}
+pause-is-suspected: {protocol: heartbeat, nodes: 3, faults: [{at: 5s, for: 6s, pause: n2}]}
+lossy-heartbeats: {protocol: heartbeat, nodes: 3, link: {loss: 10%}, faults: [{at: 9s, crash: n3}]}
+hasty-timeout:
+  protocol: heartbeat
+  nodes: 2
+  parameters: {interval: 5s, detectors: {fixed: {timeout: 3s}}}
+  faults: [{at: 9s, crash: n2}]
+ignored-inbox: {protocol: heartbeat, nodes: 3, inbox: 4, faults: [{at: 5s, crash: n2}]}
+fault-without-effect:
+  {protocol: heartbeat, nodes: 3, faults: [{at: 3s, crash: n2}, {at: 5s, for: 1s, pause: n2}]}
+phi-under-delay:
+  {protocol: phi-accrual, nodes: 3, faults: [{at: 20s, for: 5s, link: all, delay: 2s}]}
+
+rumor-spreads: {protocol: gossip, nodes: 10}
+rumor-on-a-ring: {protocol: gossip, nodes: 8, topology: ring}
+rumor-may-die-out: {protocol: gossip, nodes: 10, parameters: {k: 2}}
+rumor-crosses-a-partition:
+  {protocol: gossip, nodes: 6, faults: [{at: 0s, for: 5s, partition: [[n1, n2], [n3, n4, n5, n6]]}]}
+
+participant-restarts: {protocol: 2pc, nodes: 3, faults: [{at: 1s, for: 1s, crash: n2}]}
+coordinator-stays-down:
+  protocol: 2pc
+  nodes: 3
+  workload: [{at: 1s, node: n1, invoke: Transact, with: {write: {n2/x: 1, n3/y: 1}}}]
+  faults: [{at: 1s, after: {receives: Vote, node: n1}, crash: n1}]
+impatient-coordinator:
+  protocol: 2pc
+  nodes: 3
+  link: {latency: 300ms}
+  parameters: {vote_timeout: 500ms}
+  workload: [{at: 1s, node: n1, invoke: Transact, with: {write: {n2/x: 1}}}]
+
+figure-8: {run: [raft-figure-8, mistake=commits-old-terms]}
+decision-not-forced: {run: [two-phase-decision-lost, mistake=decision-not-forced]}
+own-bound:
+  protocol: heartbeat
+  nodes: 3
+  faults: [{at: 5s, crash: n2}]
+  duration: 12s
+  checks: [strong-completeness: {bound: 1s}]
+false-suspicion:
+  {protocol: heartbeat, nodes: 3, faults: [{at: 5s, for: 6s, pause: n2}], checks: [strong-accuracy]}
+leaked-lock:
+  protocol: benchmarks.changes.liveness_bugs:UnlocksOnlyOnCommit
+  faults: [{at: 2s, for: 1s, crash: coordinator}]
+ignored-generation:
+  protocol: benchmarks.changes.reported_other_bugs:ComparesSequenceOnly
+  faults: [{at: 10s, for: 1s, crash: n2}]
+unanimous-commit:
+  protocol: tests.scenarios.checks.changed_rafts:CommitsUnanimously
+  nodes: 3
+  faults: [{at: 1s, crash: {role: follower, random: 1}}]
+stale-read:
+  protocol: raft
+  mistake: reads-at-once
+  nodes: 3
+  faults: [{at: 1s, partition: {isolate: leader}}]
+  parameters: {check_quorum: false}
+  workload:
+    - {at: 500ms, node: leader, invoke: Put, with: {key: x, value: 1}}
+    - {at: 2s, node: n1, invoke: Put, with: {key: x, value: 2}}
+    - {at: 3s, node: n3, invoke: Get, with: {key: x}}
+own-commit: {run: ["benchmarks.changes.scratch.presumed_commit:UnforcedCollecting"]}
+own-store: {run: ["benchmarks.changes.scratch.caspaxos:ReadsSkipAccept"]}

@@ -1,0 +1,75 @@
+"""Default reports stay short, give one remedy that works, and lose nothing under --verbose."""
+
+from statistics import median
+
+import click
+import pytest
+
+from splitbrain._runtime.remarks import Kind
+from splitbrain.report import run_summary
+from splitbrain.report.remarks import Remarks
+from splitbrain.report.run_remarks import remarks_on
+from tests.report.corpus import (
+    CASES,
+    committed_reports,
+    count_words,
+    default_report,
+    printed_overrides,
+    run_case,
+)
+
+COMMITTED = committed_reports()
+FAILURES = [name for name, text in COMMITTED.items() if "\nVIOLATED: " in text]
+OTHERS = [name for name in COMMITTED if name not in FAILURES]
+WITH_OVERRIDES = [name for name, text in COMMITTED.items() if printed_overrides(text)]
+
+
+def test_every_case_has_a_committed_report():
+    assert list(COMMITTED) == list(CASES)
+
+
+@pytest.mark.parametrize(
+    ("names", "max_median", "max_words"),
+    [(OTHERS, 75, 170), (FAILURES, 150, 220)],
+    ids=["runs", "failures"],
+)
+def test_reports_stay_within_their_words(names, max_median, max_words):
+    """To make room for a sentence, turn another into a detail. Do not raise these limits."""
+    words = {name: count_words(COMMITTED[name]) for name in names}
+    assert median(words.values()) <= max_median
+    assert {name: count for name, count in words.items() if count > max_words} == {}
+
+
+def test_no_report_offers_two_sets_of_overrides():
+    assert [name for name, text in COMMITTED.items() if text.count("--set") > 0] == WITH_OVERRIDES
+    assert all(len(printed_overrides(COMMITTED[name])) == 1 for name in WITH_OVERRIDES)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", CASES)
+def test_report_is_as_committed_and_verbose_only_adds_to_it(name):
+    run = run_case(name)
+    report = default_report(run)
+    assert report == COMMITTED[name], "run `python -m tests.report.corpus`, and read the diff"
+
+    verbose = iter(click.unstyle("\n".join(run_summary.report(run, "folder"))).splitlines())
+    assert [line for line in report.splitlines() if line not in verbose] == []  # in their order
+
+    if run.passed:
+        result = run.to_json()
+        omitted = [entry["guarantee"] for entry in result.get("not_checked", ())]
+        limits = [remark.reason for remark in remarks_on(run) if remark.kind is Kind.LIMIT]
+        assert len(limits) >= len(omitted) + len(result.get("caveats", ()))
+        assert [text for text in omitted + limits if text not in " ".join(report.split())] == []
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", WITH_OVERRIDES)
+def test_printed_remedy_removes_its_remark(name):
+    run = run_case(name)
+    remark = Remarks(run.verdict.verdict, remarks_on(run)).remedied
+    (assignments,) = printed_overrides(COMMITTED[name])
+    again = run_case(name, *assignments)
+    assert remark.reason not in [other.reason for other in remarks_on(again)]
+    if remark.kind is not Kind.RELAXATION:
+        assert again.verdict != "violated"
