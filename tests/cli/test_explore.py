@@ -74,7 +74,7 @@ def test_a_counterexample_is_printed_once_with_its_bounds(
     assert lines[2].startswith("VIOLATED: hasty_lock:one_holder")
     assert [line.split()[:4] for line in lines if "Claim" in line and "holds" in line] == [
         ["0.001s", "n1", "invokes", "Claim;"],
-        [">", "0.002s", "n2", "invokes"],
+        ["0.002s", "n2", "invokes", "Claim;"],
     ]
     assert any(line.startswith("  bounds: nodes") for line in lines)
     assert "not explored: the scenario's faults" in done.stdout

@@ -92,10 +92,11 @@ def _completed(
 ) -> StoredFailure:
     if found is not None:
         return failure._replace(explanation=Explanation.from_json(found), lacks_reruns=False)
-    assert failure.explanation is not None
+    stored = failure.explanation
+    assert stored is not None
     note = f"This explanation lacks what reruns would add, because {obstacle}"
-    notes = (*failure.explanation.notes, note)
-    return failure._replace(explanation=msgspec.structs.replace(failure.explanation, notes=notes))
+    notes = (*stored.notes, note)
+    return failure._replace(explanation=msgspec.structs.replace(stored, notes=notes))
 
 
 def _store(folder: Path, skipped: Sequence[StoredFailure], found: Mapping[str, Any]) -> None:

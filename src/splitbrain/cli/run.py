@@ -255,7 +255,7 @@ def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
         plot_in_background,
     )
     from splitbrain.report.needed_options import reported_needs
-    from splitbrain.report.run_brief import brief_report, next_commands, plot_lines
+    from splitbrain.report.run_brief import brief_report, has_remedy, next_commands, plot_lines
     from splitbrain.report.run_summary import last_lines, location_lines, report, speed
     from splitbrain.scenarios.checks.violation_kinds import failures
     from splitbrain.views.artifacts import add_figures
@@ -298,7 +298,7 @@ def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
             result = store_run(run, folder, view=not settings.no_trace)
         needs = failed.find_needs(scenario) if failed else {}
         if not settings.as_json:
-            if needed := reported_needs([needs], verbose=verbose):
+            if needed := reported_needs([needs], verbose=verbose, may_offer=not has_remedy(run)):
                 _print_footer(["", *needed])
             _print_footer(
                 [*next_commands(result, run), *(location_lines(result) if verbose else ())]

@@ -6,7 +6,6 @@ and the next command.
 
 from __future__ import annotations
 
-import re
 import shlex
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -169,9 +168,8 @@ def _next_step(summary: Summary, folder: Path, metrics: bool) -> str:
 def first_failure_heading(failure: Summary) -> list[str]:
     """Return the lines that announce a campaign's first failure, before it is explained."""
     heading = wrapped(f"first failure, in seed {failure['seeds'][0]}: {failure['kind']}")
-    rule = failure["kind"].partition(": ")[2]
-    # The first clause is enough. The explanation has the details, and advice follows the cause.
-    reason, *_ = re.split(r"[.;] |\n", failure["why"].removeprefix(f"{rule}: "))
+    # Unlike ``why``, this has neither the rule's title nor advice, which must follow the cause.
+    reason = failure.get("happened", failure["why"])
     return [*heading, *wrapped(truncate(reason, 2 * WIDTH), "  ")]
 
 
@@ -263,7 +261,7 @@ def _story(failure: Summary, said: str = "") -> Iterator[str]:
         if found.property not in said:
             yield from wrapped(f"{heading} violates: {found.property}")
         yield from story_lines(found)
-        if found.happened not in said:
+        if not is_repetition(found.happened, said):
             yield from wrapped(f"At {format_timestamp(found.time_us)}: {found.happened}", "  ")
         yield from cause_lines(found)
     else:

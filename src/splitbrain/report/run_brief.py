@@ -121,6 +121,11 @@ def after_heading(run: RunResult, details: Iterable[str] | None = None) -> Itera
         yield from ("", *remedy)
 
 
+def has_remedy(run: RunResult) -> bool:
+    """Return whether the report has used its one remedy."""
+    return Remarks(run.verdict.verdict, remarks_on(run)).remedied is not None
+
+
 def _heading(scenario: Scenario) -> str:
     """Name a scenario, with its title unless another seeded bug or setting may make that false."""
     original = bundled_original(scenario.raw)

@@ -400,7 +400,7 @@ def _describe_faults(candidates: Candidates, chosen: list[int]) -> tuple[list[st
         behind_steps += faults.slowdowns(first_slow, sent_us)
 
     # `fault["fault"]` is the index in the plan of the fault that an event begins.
-    described = list(candidates.witness.clocks)
+    described = [f"from the start {clock}" for clock in candidates.witness.clocks]
     blamed = set()
     unlisted_count = 0
     step_times_us = {events[event_id]["t"] for event_id in chosen}

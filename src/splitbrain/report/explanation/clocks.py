@@ -22,7 +22,7 @@ def describe_clocks(scenario: Scenario) -> Iterator[str]:
     for node, error in scenario.clocks.items():
         nodes.setdefault(error, []).append(node)
     for (offset_us, ppm), some in nodes.items():
-        clock = f"from the start the clock of {join_nodes(some)}"
+        clock = f"the clock of {join_nodes(some)}"
         if offset_us:
             offset = format_seconds(abs(offset_us))
             yield f"{clock} is {offset} {'ahead' if offset_us > 0 else 'behind'}"

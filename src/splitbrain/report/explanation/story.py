@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from splitbrain._runtime.text import join_nodes, shorten
+from splitbrain._runtime.text import is_repetition, join_nodes, shorten
 from splitbrain.report.explanation.model import (
     Explanation,
     Step,
@@ -90,7 +90,8 @@ def _follows_step(entry: Entry, steps: Sequence[Step]) -> bool:
 
 def _operation_row(op: WitnessOperation, explanation: Explanation) -> Row:
     text = f"{op.client}: {shorten(op.request, _REQUEST_WIDTH)} → {op.result}"
-    if op.note and op.note not in explanation.happened and not has_proven_cause(explanation):
+    is_news = op.note and not is_repetition(op.note, explanation.happened)
+    if is_news and not has_proven_cause(explanation):
         text += f" ({op.note})"
     return Row(op.start_us, op.start_us if op.end_us is None else op.end_us, " ", text)
 

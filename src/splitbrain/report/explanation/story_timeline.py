@@ -185,5 +185,5 @@ def _outcome_lines(outcomes: list[Fact], faults: list[Fact]) -> list[list[Fact]]
 def _clock_entries(explanation: Explanation, witness: Witness) -> Iterator[Entry]:
     """Yield the wrong clocks. One rerun does not prove them needed, so many yield to a cause."""
     if witness.clocks and (len(witness.clocks) <= _MAX_CLOCKS or not has_proven_cause(explanation)):
-        text = "; ".join(clock.removeprefix("from the start ") for clock in witness.clocks)
+        text = "; ".join(witness.clocks)
         yield Entry(0, 0, "fault", text)

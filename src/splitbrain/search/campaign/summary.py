@@ -234,7 +234,7 @@ def _kind(
             )
     return {
         "kind": kind,
-        **{key: first[key] for key in ("check", "rule", "relaxation") if key in first},
+        **{key: first[key] for key in ("check", "rule", "happened", "relaxation") if key in first},
         **_share(len(seeds), runs),
         "seeds": list(seeds[:MAX_LISTED_SEEDS]),
         "why": first["why"],

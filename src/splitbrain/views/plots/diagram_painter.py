@@ -311,7 +311,7 @@ class DiagramPainter:
                 yield _Note(one.node, one.t, [*longer, text])
 
     def _news_of(self, step: StepMarker) -> str:
-        return ", ".join(kind for kind in step.text.split(", ") if kind not in self._in_bars)
+        return ", ".join(kind for kind in step.kinds if kind not in self._in_bars)
 
     def _backlogs(self) -> Iterator[_Note]:
         """Say why arrows meet at the end of a pause, since it looks like a slow network."""

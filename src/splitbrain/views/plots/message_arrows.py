@@ -53,6 +53,7 @@ class StepMarker(NamedTuple):
     labels: tuple[str, ...] = ()
     trigger: str = ""
     sends: bool = False
+    kinds: tuple[str, ...] = ()  # those that ``text`` names
 
 
 def message_arrows(
@@ -111,7 +112,8 @@ def step_markers(events: Iterable[Event], span: Span) -> Iterator[StepMarker]:
         observed = list(event_observations(event))
         if not observed and event["kind"] == "message":
             continue
-        text = ", ".join(seen.kind for seen in observed)
+        kinds = tuple(seen.kind for seen in observed)
+        text = ", ".join(kinds)
         labels: tuple[str, ...] = ()
         trigger = ""
         if event["kind"] == "operation":
@@ -123,4 +125,6 @@ def step_markers(events: Iterable[Event], span: Span) -> Iterator[StepMarker]:
         elif not observed and event["kind"] == "operation":
             labels = (trigger,)
         sends = any("send" in effect for effect in event.get("effects", ()))
-        yield StepMarker(event["t"], event["node"], event["kind"], text, labels, trigger, sends)
+        yield StepMarker(
+            event["t"], event["node"], event["kind"], text, labels, trigger, sends, kinds
+        )
