@@ -151,7 +151,8 @@ class BoundedReruns:
         except Stopped:
             return self._stop
         finally:
-            self.work_left -= sum(cluster.engine.events_processed for cluster in clusters)
+            # A rerun costs its length, so that its experiments do not reduce the number of reruns.
+            self.work_left -= max((one.engine.events_processed for one in clusters), default=0)
 
     def may_go_on(self, now_us: int) -> bool:
         """Count one step of an intercepted run. If this returns False, raise `Stopped`."""
