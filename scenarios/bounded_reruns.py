@@ -147,7 +147,10 @@ class BoundedReruns:
         bare = replace(scenario.for_seed(seed), metrics=(), takes_measures=False)
         bare = with_deferral(bare, Deferral(is_rerun=True))
         try:
-            return simulator.run_variant(bare, seed, check=check, is_shown=True)
+            run = simulator.run_variant(bare, seed, check=check, is_shown=True)
+            if not self._intercepts:
+                clusters[:] = [run.cluster]  # without a probe that has left the run as it was
+            return run
         except Stopped:
             return self._stop
         finally:
