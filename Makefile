@@ -53,7 +53,7 @@ demo: .venv/.core ## run the five core protocols, each under a partition and a c
 	@PYTHONPATH=src $(BIN)/python -m examples.demo
 	@$(MAKE) --no-print-directory --silent .venv/.demo
 
-test: .venv/.ready ## test the core, and sample the rest; AREA=cli runs what test-all has in tests/cli
+test: .venv/.ready ## test the main areas, and sample the rest; AREA=cli runs what test-all has in tests/cli
 ifdef AREA
 	@test -d 'tests/$(AREA)' || { \
 	  echo "AREA=$(AREA): expected a folder in tests:" $$(cd tests && ls -d [a-z]*/ | tr -d /) >&2; exit 1; }

@@ -2,7 +2,7 @@
 
 Suppose that a rumor spreads on a ring, for which no time bound is derived. If it has reached every
 live node, any bound would have been met or missed only by its timing, so the check passes and says
-that its time was not judged. If it has not, the protocol may be broken or merely slow. That is no
+that its time was not checked. If it has not, the protocol may be broken or merely slow. That is no
 violation: the guarantee is *unmet*, and `splitbrain.scenarios.verdict.bound_control` goes on.
 
 No deadline separates a protocol that works from one that does nothing, so a pass needs something
