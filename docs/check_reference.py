@@ -8,7 +8,7 @@ from inspect import getdoc
 from docs.api_reference import resolve
 from docs.markup import code_list, inline, table
 from splitbrain.scenarios.checks import contracts
-from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS, CHECK_CONTRACTS
+from splitbrain.scenarios.checks.bundled import CHECK_CONTRACTS
 from splitbrain.scenarios.checks.metrics import METRICS
 from splitbrain.sim.check.transactions.anomalies import ANOMALY_DESCRIPTIONS, RULED_OUT_BY
 
@@ -33,20 +33,6 @@ def metric_details() -> str:
     return "\n\n".join(
         f"### `{name}`\n\n{inline(text)}" for name, text in texts.items() if "\n* " in text
     )
-
-
-def activity_table() -> str:
-    """Tabulate the reason that each check gives for a run in which it had nothing to examine."""
-    checks: dict[str, list[str]] = {}
-    for check in BUNDLED_CHECKS.values():
-        for rule in check.obligations:
-            if rule.if_none:
-                checks.setdefault(rule.if_none, []).append(check.id)
-    reasons: dict[str, list[str]] = {}
-    for reason, names in checks.items():
-        reasons.setdefault(code_list(names), []).append(reason)
-    rows = ((names, "<br>".join(texts)) for names, texts in reasons.items())
-    return table(("checks", "reasons for `unknown`"), rows)
 
 
 def readers(contract: contracts.Contract, by_name: Mapping[str, contracts.Contract]) -> str:

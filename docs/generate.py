@@ -28,7 +28,6 @@ from splitbrain.scenarios.loader import groups, read_raw
 from splitbrain.scenarios.process.registry import PROTOCOLS
 from splitbrain.scenarios.process.system_model import describe_crashes, describe_network
 from splitbrain.scenarios.runs.measures import MEASURES
-from splitbrain.scenarios.searches.table import SEARCHES
 from splitbrain.sim.check.replicated_log import QUORUMS_INTERSECT, RULES
 from splitbrain.sim.programs.linux.syscalls import table as system_calls
 
@@ -55,19 +54,6 @@ def scenario_tables() -> str:
         + table(("scenario", "title"), ((f"`{name}`", read_raw(name)["title"]) for name in names))
         for group, names in groups().items()
     )
-
-
-def search_table() -> str:
-    rows = (
-        (
-            f"`{name}`",
-            f"`{PROTOCOLS[name].path.removeprefix('splitbrain.protocols.')}`",
-            f"`{search.scenario}`",
-        )
-        for name, search in SEARCHES.items()
-        if not search.is_core
-    )
-    return table(("protocol", "class, in `splitbrain.protocols`", "scenario"), rows)
 
 
 def check_table() -> str:
@@ -152,7 +138,6 @@ BLOCKS: dict[str, dict[str, Callable[[], str]]] = {
     "../benchmarks/README.md": {"measured": results_table},
     "checkers.md": {
         "generated checks": check_table,
-        "generated activity": check_reference.activity_table,
         "generated metrics": metric_table,
         "generated metric details": check_reference.metric_details,
         "generated invariants": invariant_table,
@@ -193,7 +178,6 @@ BLOCKS: dict[str, dict[str, Callable[[], str]]] = {
     "histories.md": {"generated anomalies": check_reference.anomaly_table},
     "library.md": {"generated scenarios": scenario_tables},
     "measures.md": {"generated measures": measure_table},
-    "more-protocols.md": {"generated searches": search_table},
     "programs-host.md": PROGRAM_BLOCKS,
     "protocols.md": {
         "generated assumptions": assumption_table,

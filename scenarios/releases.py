@@ -9,21 +9,41 @@ Nor does a change to a ``fuzz-*`` file, because earlier releases load their froz
 
 A correction of a verdict, a metric or a text gets no property, because a wrong result is not worth
 repeating. Some existing properties do change the verdict of a run with the same events, and they
-stay. ``docs/compatibility.md`` describes each case:
+stay. With ``release`` up to the one given, the checks differ from today's as follows.
 
-* ``converged`` and ``jobs``: `Release.allows_for_unfinished_work`, `Release.allows_for_spreading`
-* ``recovers``: `Release.extends_runs`, `Release.judges_end_of_recovery`,
-  `Release.recovers_from_actual_end`, `Release.demands_service`,
-  `Release.demands_service_with_unusual_settings`, `Release.forbids_constant_refusal`,
-  `Release.reads_back_transactions`
-* ``progress``: `Release.checks_retries_only_if_generated`
-* ``raft-logs``: `Release.places_restarted_lists`
-* the checks that ``auto`` chooses: `Release.demands_service`, `Release.fits_activity_to_faults`,
-  `Release.allows_for_clocks`, `Release.checks_unknown_bounds`,
-  `Release.checks_leases_under_drift`, `Release.checks_all_unknown_bounds`,
-  `Release.omits_check_of_unread_writes`
-* every check with a deadline: `Release.ends_all_losses`
-* the rule that a listed fault must have an effect: `Release.keeps_repeating_entries`
+0.5 (`Release.allows_for_unfinished_work`, `Release.extends_runs`)
+    Replicas that differ at the end violate ``converged``, even if operations went on until then. A
+    job that is missing for the default ``grace`` is lost. ``recovers`` extends a run only if the
+    scenario lists it.
+0.6 (`Release.allows_for_spreading`, `Release.judges_end_of_recovery`)
+    ``converged`` allows no time for updates to spread. ``recovers`` misses a relapse, and makes no
+    allowance for calls that queued at a client.
+0.7 (`Release.recovers_from_actual_end`, `Release.checks_retries_only_if_generated`,
+`Release.places_restarted_lists`, `Release.ends_all_losses`, `Release.keeps_repeating_entries`)
+    ``recovers`` counts from the planned end of the faults. With any ``optional`` fault,
+    ``progress`` also covers the operations that were still being retried. ``raft-logs`` is
+    inconclusive if a node restarts with a list that it compacted after the last reading.
+    ``loss_until`` ends neither a ``burst`` nor the losses in ``topology``. Under ``nemesis: auto``,
+    each repetition of a listed fault needs an effect of its own.
+0.9 (`Release.demands_service`, `Release.fits_activity_to_faults`)
+    ``tolerates: auto`` has no effect, so there are no suppositions and no late transactions.
+    ``checks: auto`` demands neither catch-up nor the detection of a node that later returns. It
+    derives no bound for a detector under a clock offset, or if some nodes have no direct link.
+1.0 (`Release.demands_service_with_unusual_settings`, `Release.forbids_constant_refusal`,
+`Release.reads_back_transactions`, `Release.allows_for_clocks`, `Release.checks_unknown_bounds`,
+`Release.checks_leases_under_drift`)
+    A subclass of Raft owes no service under a lasting fault with pinned clients, short sessions,
+    learners, changing voters, or ``max_uncommitted`` without ``check_quorum``. A subclass may
+    always refuse a type of operation. Late transactions read nothing back, messages may be resent
+    for ever, and ``fuzz-two-phase-commit`` has no late transactions. ``checks: auto`` derives no
+    bound under drift, or for gossip under an offset, and leaves out a guarantee without a bound. It
+    does not check lease reads if the scenario has ``clocks``.
+1.1 (`Release.omits_check_of_unread_writes`, `Release.checks_all_unknown_bounds`,
+`Release.controls_own_deadlines`, `Release.spares_loopback`)
+    Under ``checks: auto``, ``linearizable`` is inconclusive for a script that never reads, and
+    catch-up, termination and timely detection are left out if no bound is known. A search's
+    deadlines get a control only for a subclass with other parameters. A one-way partition has an
+    effect even if it meets only a node's messages to itself.
 
 If a scenario without the key fails, but passes with the defaults that `Release.derives_timing` and
 `Release.interleaves_backlog` replaced, its report says so and names the former values.

@@ -10,7 +10,10 @@ The cause is read from the classes. Whether a method ran is always observed, bec
 ``getattr`` may call one that no class mentions.
 
 A method can also run without reaching the branch that the user changed, so its lines are watched
-too. `MethodCoverage` combines the records of many runs.
+too. `MethodCoverage` combines the records of many runs. No lines are named for a method whose
+source is missing or has changed since the import, nor for one that also runs outside the
+simulation. Of a generator, only the lines are watched. A line that ran only in a discarded rerun,
+such as a supposition that held, counts as one that never ran.
 """
 
 from __future__ import annotations

@@ -9,7 +9,8 @@ What misses the longer bound too, such as accuracy with a timeout below the inte
 about the settings. A *demo* shows settings, so it reports that. A scenario that tests a class, with
 a search, a nemesis or ``checks: auto``, does so only if the bundled class meets the longer bound.
 
-A bound that the user wrote needs no control, and neither does a broken safety property.
+A bound that the user wrote needs no control, and neither does a broken safety property. A copy of a
+bundled example counts as that example while it keeps its ``name``, its ``title`` and the check.
 """
 
 from __future__ import annotations

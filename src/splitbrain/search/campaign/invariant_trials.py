@@ -2,7 +2,8 @@
 
 A forked child repeats a few of the runs, and calls each invariant on corrupted copies of their
 states; see `splitbrain.sim.check.corruption`. A sound invariant usually fails on the first few, so
-that only one run is repeated.
+that only one run is repeated. The trials are given up after a minute. An invariant also gets no
+note if it often raises or loops on these states, or reads a program's clock or files.
 """
 
 from __future__ import annotations
