@@ -19,6 +19,7 @@ from splitbrain._runtime.text import join_first
 from splitbrain.scenarios.model import LOSS_UNTIL, Scenario
 from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.plan import Plan, serialize_plan
+from splitbrain.sim.faults.targets import TRIGGER
 from splitbrain.sim.links.links import link_mapping
 from splitbrain.sim.node_lists import format_nodes
 from splitbrain.sim.topology.topology import RegionTopology
@@ -36,6 +37,7 @@ def misleading_settings(scenario: Scenario) -> Iterator[Remark]:
         return
     yield from _links(scenario)
     yield from _priorities(scenario)
+    yield from _late_crashes(scenario)
     if isinstance(scenario.topology, RegionTopology):
         yield from _unmatched_regions(scenario.topology)
         yield from _clients_left_out(scenario, scenario.topology)
@@ -58,6 +60,22 @@ def _links(scenario: Scenario) -> Iterator[Remark]:
                 Kind.WARNING,
                 remedy={f"{path}.loss": "1%"},
                 advice="for one percent, write `1%`",
+            )
+
+
+def _late_crashes(scenario: Scenario) -> Iterator[Remark]:
+    # A plan begins with the first fault of each entry, in the order of the file.
+    listed = scenario.faults.faults[: len(scenario.raw.get("faults") or ())]
+    for index, fault in enumerate(listed):
+        if not isinstance(fault, f.Crash) or fault.escape is None or fault.after is None:
+            continue
+        if TRIGGER not in fault.targets and not fault.after.delay_us:
+            yield Remark(
+                f"faults.{index} lets the step that triggers it send all its messages, and "
+                "`escape` applies to a later step",
+                Kind.WARNING,
+                remedy={f"faults.{index}.crash": "trigger"},
+                advice="to interrupt the triggering step, write `crash: trigger`",
             )
 
 

@@ -63,7 +63,7 @@ def _on_script(run: RunResult) -> str:
     traffic = run.scenario.traffic
     if traffic is None or not (traffic.calls and traffic.names_servers):
         return ""
-    return "the script needs a write that succeeds, and then a read of that key that does"
+    return "the script needs a write that succeeds, and a later successful read of its key"
 
 
 def _on_pinned_clients(run: RunResult) -> str:

@@ -66,7 +66,7 @@ def exclusions(run: RunResult) -> Iterator[str]:
     """Yield why a correct system may stall in this run, however long it waits."""
     traffic = run.scenario.traffic
     if traffic is None or not run.cluster.get_or_create_shared_state(ClientLoops).loops:
-        yield "only generated `traffic` can go on after the end of the run"
+        yield "that takes generated `traffic`, which can go on after the end of the run"
     elif traffic.pinned and not _forwards_from_every_server(run):
         yield _PINNED
     for record in run.fault_records:

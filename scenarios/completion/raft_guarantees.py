@@ -116,7 +116,7 @@ def _why_endless(scenario: Scenario, conditions: Conditions) -> str:
     is_off = recovers.listed_bound_us(scenario) == recovers.OFF
     is_waived = is_off or parameters_of(scenario).get("tolerates") == NONE
     # Most settings that rule out a bound also exempt a run from serving under such a fault.
-    if is_waived or conditions.unmodelled or scenario.traffic is None:
+    if is_waived or conditions.unmodelled or scenario.traffic is None or scenario.traffic.calls:
         return conditions.endless
     reason = Reason.PINNED if scenario.traffic.pinned else Reason.TOLERATED
     return reason(fault=name_fault(endless[0]))

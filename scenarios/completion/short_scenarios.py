@@ -12,6 +12,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+from splitbrain.protocols.machines import is_read_only
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.deadline_advice import deadline_us
 from splitbrain.scenarios.completion.auto_checks import complete_checks
@@ -92,6 +93,13 @@ def _complete(written: Raw, data: Raw, profile: Profile, source: Path | None) ->
         duration_us = _default_duration_us(data, profile, source, activity_bounds)
         data["duration"] = format_duration(duration_us)
     draft = _read_draft(data, profile, source)
+    if (
+        is_auto
+        and _writes_at_named_node(draft)
+        and (relay := profile.missing_relay_parameters(data))
+    ):
+        data["parameters"] = {**data.get("parameters", {}), **relay}
+        draft = _read_draft(data, profile, source)
     conditions = conditions_of(draft)
     if written.get("duration") is None and _idles_after_faults(draft, profile):
         data.setdefault(ENDS_EARLY, True)
@@ -127,6 +135,12 @@ def _complete(written: Raw, data: Raw, profile: Profile, source: Path | None) ->
         ),
     )
     return replace(scenario, raw=raw, completion=completion)
+
+
+def _writes_at_named_node(draft: Scenario) -> bool:
+    traffic = draft.traffic
+    calls = () if traffic is None else (*traffic.calls, *traffic.also)
+    return any(call.server in draft.nodes and not is_read_only(call.command) for call in calls)
 
 
 def _idles_after_faults(draft: Scenario, profile: Profile) -> bool:

@@ -36,6 +36,8 @@ class Profile:
         needed_parameters: The parameters without which a guarantee does not hold, as a scenario
             would write them.
         companion_parameters: Further defaults, for a scenario that gets the needed parameters.
+        relay_parameters: The parameters with which any server accepts a write, for a script that
+            sends one to a node by name. Its author cannot know who will lead.
     """
 
     registered: str
@@ -47,6 +49,7 @@ class Profile:
     activity_bounds: int = 0
     needed_parameters: Mapping[str, Any] = field(default_factory=dict)
     companion_parameters: Mapping[str, Any] = field(default_factory=dict)
+    relay_parameters: Mapping[str, Any] = field(default_factory=dict)
 
     def lacks_activity(self, raw: Mapping[str, Any]) -> bool:
         """Return whether nothing in a scenario's data would invoke the protocol's operations."""
@@ -65,6 +68,11 @@ class Profile:
             return {}
         defaults = {**self.companion_parameters, **self.needed_parameters}
         return {key: value for key, value in defaults.items() if key not in chosen}
+
+    def missing_relay_parameters(self, raw: Mapping[str, Any]) -> dict[str, Any]:
+        """Return the ``relay_parameters`` that neither valid data nor its class has chosen."""
+        chosen = {*(raw.get("parameters") or {}), *_keys_set_by_class(raw)}
+        return {key: value for key, value in self.relay_parameters.items() if key not in chosen}
 
 
 def _keys_set_by_class(raw: Mapping[str, Any]) -> list[str]:
@@ -102,6 +110,7 @@ PROFILES = (
         checks_with_bounds=("eventual-leader", "progress"),
         activity_key="traffic",
         activity="client_traffic:raft_traffic",
+        relay_parameters={"forward": True},
     ),
     Profile(
         "two-phase-commit",

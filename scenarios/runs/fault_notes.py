@@ -14,7 +14,7 @@ from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.fault_entries import FaultEntry
 from splitbrain.sim.faults import faults as f
-from splitbrain.sim.faults.targets import ALL, TRIGGER
+from splitbrain.sim.faults.targets import ALL
 
 # These roles are meant for one node. If several have one, that is not an error in the file.
 _ROLES_OF_ONE_NODE = ("leader", "primary")
@@ -35,7 +35,6 @@ def fault_remarks(scenario: Scenario, entries: Sequence[FaultEntry]) -> Iterator
         if index >= len(listed) or listed[index] != fault:  # the run was given another plan
             index = listed.index(fault)
         name = f"faults.{index}"
-        yield from _late_crash(name, fault)
         yield from _role_of_several(name, entry)
         if has_unwritten_direction(fault, [written[index]]):
             advice = "for one direction, add `both: false`"
@@ -49,17 +48,6 @@ def has_unwritten_direction(fault: f.Fault, written: Iterable[Mapping[str, Any]]
     keyword = f.NAMES[type(fault)]
     ends = (entry.get(keyword) for entry in written if "both" not in entry)
     return any(isinstance(one, Mapping) and "from" in one for one in ends)
-
-
-def _late_crash(name: str, fault: f.Fault) -> Iterator[Remark]:
-    if not isinstance(fault, f.Crash) or fault.escape is None or fault.after is None:
-        return
-    if TRIGGER not in fault.targets and not fault.after.delay_us:
-        yield Remark(
-            f"{name} let the step that triggered it finish, and `escape` applied to a later step",
-            Kind.PREMISE,
-            advice="to interrupt the triggering step, write `crash: trigger`",
-        )
 
 
 def _role_of_several(name: str, entry: FaultEntry) -> Iterator[Remark]:

@@ -94,7 +94,7 @@ def test_open_doubt_is_kept_apart_from_a_longer_one_that_ended():
     faults = [{"at": "1025ms", "for": "3s", "partition": [["n3"]]}, {"at": "5015ms", "crash": "n2"}]
     run = run_of(COMMIT, workload=workload, faults=faults, checks=[], metrics=["in-doubt"])
     assert describe_transactions(run.metrics["in-doubt"]).endswith(
-        "1 still in doubt, the longest ≥ 990ms; an earlier doubt lasted 3.52s"
+        "1 participant still in doubt, the longest ≥ 990ms; an earlier doubt lasted 3.52s"
     )
 
 

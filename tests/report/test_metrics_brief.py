@@ -54,7 +54,7 @@ def test_a_doubt_that_never_ends_is_no_upper_bound():
     }
     assert lines_of(raw) == ["transactions: 1 committed; in doubt for at most 20ms"]
     blocked = lines_of({**raw, "faults": [{"at": "1015ms", "crash": "n1"}]})
-    assert blocked == ["transactions: 1 undecided; 1 still in doubt, the longest ≥ 2s"]
+    assert blocked == ["transactions: 1 undecided; 1 participant still in doubt, the longest ≥ 2s"]
 
 
 @pytest.mark.parametrize("family", _BUNDLED)

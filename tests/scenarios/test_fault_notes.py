@@ -26,15 +26,16 @@ def notes_on_faults(run):
 
 
 @pytest.mark.parametrize("target", ["n1", "coordinator"])
-def test_escape_on_another_target_than_the_trigger_gets_a_note(target):
+def test_escape_on_another_target_than_the_trigger_gets_a_warning(target):
     fault = {"at": "0s", "after": {"sends": "Prepare"}, "crash": target, "escape": 1, "for": "1s"}
-    (note,) = notes_on_faults(commit_run(fault))
-    assert "`crash: trigger`" in note
+    (warning,) = commit_run(fault).setup_remarks
+    assert "write `crash: trigger`" in str(warning)
+    assert warning.remedy == {"faults.0.crash": "trigger"}
 
 
-def test_escape_on_the_trigger_gets_no_note():
+def test_escape_on_the_trigger_gets_no_warning():
     fault = {"at": "0s", "after": {"sends": "Decide"}, "crash": "trigger", "escape": 1, "for": "1s"}
-    assert notes_on_faults(commit_run(fault)) == []
+    assert commit_run(fault).setup_warnings == ()
 
 
 @pytest.mark.parametrize(

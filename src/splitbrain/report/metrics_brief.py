@@ -182,7 +182,8 @@ def _describe_doubts(metric: _Metric) -> str:
     longest = duration(metric["longest_us"])
     if not metric["still"]:
         return f"in doubt for at most {longest}"
-    text = f"{metric['still']:,} still in doubt, the longest ≥ {duration(metric['still_us'])}"
+    still = pluralize(metric["still"], "participant")
+    text = f"{still} still in doubt, the longest ≥ {duration(metric['still_us'])}"
     if metric["longest_us"] > metric["still_us"]:
         text += f"; an earlier doubt lasted {longest}"
     return text

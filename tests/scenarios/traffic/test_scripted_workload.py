@@ -65,6 +65,13 @@ def test_correct_deposed_leader_refuses_the_read():
     assert calls_in(run)[-1].endswith("n4 replies that it is not the leader")
 
 
+def test_write_at_a_follower_is_forwarded_and_the_report_says_so():
+    run = sb.run(script(PUT.replace("leader", "n1"), GET))
+    assert calls_in(run) == ["Put(x, 1) at n1 succeeds", "Get(x) at n4 returns 1"]
+    assert "assumed parameters: {forward: true}" in str(run)
+    assert "forward" not in script(PUT, GET.replace("leader", "n1")).parameters
+
+
 def test_role_means_the_latest_leader_even_if_a_deposed_one_comes_first():
     first_leads = "{at: 10ms, fire: n1, type: ElectionTimeout}"
     faults = f"faults: [{first_leads}, {{at: 1.2s, partition: [[n1]]}}]"
@@ -125,7 +132,8 @@ def test_script_that_never_reads_holds_without_linearizability():
 
 
 def test_writes_that_only_followers_get_are_pointed_out():
-    assert "name `leader`" in str(sb.run(script(PUT.replace("leader", "n1"))))
+    refusing = script(PUT.replace("leader", "n1"), more="parameters: {forward: false}")
+    assert "name `leader`" in " ".join(str(sb.run(refusing)).split())
     assert "name `leader`" not in str(sb.run(script(PUT)))
 
 
