@@ -30,6 +30,14 @@ def test_the_help_fits_one_screen_and_names_every_command(splitbrain: Splitbrain
     assert usual_names <= set(re.findall(r"[a-z-]+", text))
 
 
+def test_the_help_describes_the_commands_that_the_readme_teaches(splitbrain: Splitbrain) -> None:
+    readme = (Path(__file__).parents[2] / "README.md").read_text(encoding="utf-8")
+    taught = set(re.findall(r"(?:`|\$ )splitbrain ([a-z-]+)", readme))
+    described = set(re.findall(r"^  ([a-z-]+)  +[A-Z]", splitbrain("--help").stdout, re.MULTILINE))
+    assert "run" in taught
+    assert taught | {"shrink", "fixed"} <= described  # these two continue from `fuzz`
+
+
 @pytest.mark.parametrize("options", [(), ("--all",)])
 def test_the_help_ends_with_the_index_of_the_manual(splitbrain: Splitbrain, options) -> None:
     last_line = splitbrain("--help", *options).stdout.splitlines()[-1]

@@ -82,17 +82,19 @@ COMMANDS = {name: summary for section in SECTIONS.values() for name, summary in 
 """All commands and their summaries. Each has a module of its name that defines `command`."""
 FEATURED = (
     "list",
+    "new",
+    "validate",
     "run",
     "view",
-    "serve",
-    "lesson",
-    "cluster",
-    "new",
+    "sweep",
     "campaign",
-    "explain",
     "shrink",
+    "fixed",
+    "serve",
+    "site",
+    "reproduce",
 )
-"""The commands that the short help describes. It only names the others."""
+"""The commands that the README and its guides teach. The short help only names the others."""
 ALIASES = {"fuzz": "campaign", "model-check": "explore", "root-cause": "decided", "query": "ask"}
 _USUAL_NAMES = {"campaign": "fuzz"}
 """The commands that texts call by an alias."""
@@ -162,7 +164,7 @@ class SplitbrainGroup(click.Group):
             formatter.write_dl([(names_of(name)[0], COMMANDS[name]) for name in FEATURED])
         others = ", ".join(sorted(name for name in COMMANDS if name not in FEATURED))
         also = textwrap.fill(f"Also: {others}.", formatter.width, break_on_hyphens=False)
-        formatter.write(f"\n{also}\n\n{_SHORT_EPILOG}")
+        formatter.write(f"\n{also}\n{_SHORT_EPILOG}")
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         width = max(len(_label(name)) for name in COMMANDS)
