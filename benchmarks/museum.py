@@ -20,6 +20,7 @@ from pathlib import Path
 from typing import Any
 
 from benchmarks import Measurement
+from splitbrain.scenarios.process.core_protocols import STARTER_PROTOCOLS
 from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS, SeededBug
 from splitbrain.search.mutants.results import TOOLS, store_results, stored_results
 from splitbrain.search.mutants.search_strategies import BugSearchResult, searches
@@ -96,10 +97,10 @@ def run(smoke: bool) -> list[Measurement]:
 
 
 def list_tables() -> str:
-    """Format one Markdown table per protocol, listing its seeded bugs and their scenarios."""
+    """Tabulate the seeded bugs that a scenario catches, for each protocol that has a starter."""
     parts = []
-    for protocol in dict.fromkeys(m.protocol for m in SEEDED_BUGS.values()):
-        rows = [list_row(m) for m in SEEDED_BUGS.values() if m.protocol == protocol]
+    for protocol in dict.fromkeys(one.registered for one in STARTER_PROTOCOLS):
+        rows = [list_row(m) for m in SEEDED_BUGS.values() if m.protocol == protocol and m.scenarios]
         head = ["| seeded bug | description | scenario |", "|---|---|---|"]
         parts.append("\n".join([f"## `{protocol}`", "", *head, *rows]))
     return "\n\n".join(parts)
@@ -107,8 +108,7 @@ def list_tables() -> str:
 
 def list_row(mistake: SeededBug) -> str:
     """Format a seeded bug's name, description and scenario as a table row."""
-    where = f"`{mistake.scenarios[0]}`" if mistake.scenarios else "unit test"
-    return f"| `{mistake.name}` | {mistake.kind} | {where} |"
+    return f"| `{mistake.name}` | {mistake.kind} | `{mistake.scenarios[0]}` |"
 
 
 def results_table() -> str:

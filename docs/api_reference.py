@@ -77,18 +77,24 @@ ALIASES = ("Decided", "Picture", "Runs", "Shrunk")
 INTERNAL_BASES = ("Component", "SessionClient")
 """Base classes whose members users do not call."""
 INTERNAL_MEMBERS = {
+    "Budget": ("defer_after", "defer_if_spent"),
+    "ClusterMachine": ("check_invariants",),
+    "Exploration": ("warn_if_pass_is_partial",),
     "FieldError": ("with_path_prefix",),
     "HistoryError": ("with_line", "with_path"),
-    "Model": ("history_variables", "max_timeouts_of", "traitors"),
-    "Command": ("check_parameters",),
+    "Model": ("clock_notes", "history_variables", "max_timeouts_of", "traitors", "warnings"),
+    "Command": ("check_parameters", "on_start"),
+    "Obligation": ("render",),
     "Program": ("has_files", "file_changes", "check_parameters", "on_start"),
     "ProtocolError": ("for_field",),
     "Rpc": ("incarnation", "pending"),
-    "RunResult": ("more_files",),
+    "RunResult": ("initial_plan", "more_files", "override_guesses"),
     "Scenario": ("maker", "restarted"),
     "SequentialSpec": ("object_accessed_by",),
     "ServiceClient": ("callbacks", "finished", "on_start", "send"),
     "TraceError": ("with_location",),
+    "Unknown": ("problem",),
+    "Violated": ("relaxation",),
 }
 """Members that only splitbrain itself uses, by class."""
 INTERNAL_ATTRIBUTE = re.compile(r"\n {4}(\w+): Internal\b.*(?:\n {8}.*)*")

@@ -18,8 +18,6 @@ from splitbrain.cli.command_group import COMMANDS, SECTIONS, names_of
 
 SHARED_BY = 3
 """An option that this many commands have, with the same help, is described only once."""
-EXIT_CODES = re.compile(r"(?:(?:^|(?<=\. ))[^.]*(?:[Ee]xits with|the code is) \d[^.]*\. ?)+")
-"""Matches consecutive sentences of a command's help that give exit codes."""
 
 
 def escape(text: str) -> str:
@@ -110,24 +108,6 @@ def paragraphs(command: click.Command) -> Iterator[str]:
         yield f"```text\n{text[2:]}\n```" if verbatim else escape(text)
 
 
-def exit_code_list() -> str:
-    """List what each command's help says about exit codes, which its own section leaves out."""
-    rows = [
-        (f"[`{name}`](#{name.replace(' ', '-')})", match[0].strip())
-        for name, command in all_commands()
-        for text in list(paragraphs(command))[1:]
-        if (match := EXIT_CODES.search(text))
-    ]
-    return option_list(rows)
-
-
-def description(command: click.Command) -> list[str]:
-    """Return a command's help, with a link in place of its exit codes."""
-    summary, *details = paragraphs(command)
-    link = "See [exit codes](#exit-codes). "
-    return [summary, *(EXIT_CODES.sub(link, text).strip() for text in details)]
-
-
 def command_sections() -> str:
     shared, parts = shared_rows(), []
     for name, command in all_commands():
@@ -135,7 +115,7 @@ def command_sections() -> str:
         usage = command.collect_usage_pieces(click.Context(command))[1:]
         if usage and not isinstance(command, click.Group):
             parts.append(f"`{name} {' '.join(usage)}`")
-        parts += description(command)
+        parts += paragraphs(command)
         rows = option_rows(command)
         parts.append(option_list([row for row in rows if row not in shared.items()]))
         if common := [row[0].strip("`") for row in rows if row in shared.items()]:

@@ -49,11 +49,13 @@ def assumption_table() -> str:
 
 
 def scenario_tables() -> str:
-    return "\n\n".join(
-        f"## {group.capitalize()}\n\n"
-        + table(("scenario", "title"), ((f"`{name}`", read_raw(name)["title"]) for name in names))
-        for group, names in groups().items()
-    )
+    parts = []
+    for group, names in groups().items():
+        # `splitbrain mistakes` names a `hunt-*` beside the bug that it finds.
+        listed = [name for name in names if not name.startswith("hunt-")]
+        rows = ((f"`{name}`", read_raw(name)["title"]) for name in listed)
+        parts += [f"## {group.capitalize()}", table(("scenario", "title"), rows)]
+    return "\n\n".join(parts)
 
 
 def check_table() -> str:
@@ -146,7 +148,6 @@ BLOCKS: dict[str, dict[str, Callable[[], str]]] = {
     "classroom.md": {"generated lessons": lesson_table},
     "cli.md": {
         "generated commands": command_reference.command_table,
-        "generated exit codes": command_reference.exit_code_list,
         "generated global options": command_reference.global_options,
         "generated shared options": command_reference.shared_options,
         "generated command sections": command_reference.command_sections,

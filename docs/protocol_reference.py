@@ -9,7 +9,7 @@ from inspect import cleandoc
 from typing import Any
 
 from docs.markup import code_list, described_names, inline, table
-from splitbrain._runtime.parameters import hook_of, key_aliases, written_name
+from splitbrain._runtime.parameters import hook_of, written_name
 from splitbrain.protocols.derived_defaults import is_default
 from splitbrain.protocols.detectors.catalogue import KINDS, build_estimator
 from splitbrain.protocols.spec import spec_of
@@ -57,13 +57,14 @@ def protocol_sections() -> str:
 def _section(protocol: Protocol) -> Iterator[str]:
     is_core, defaults = core_protocol(protocol.name) is not None, _defaults(protocol)
     operations = operations_of(protocol.cls)
-    aliases = key_aliases(protocol.cls).items()
+    parameters = ", ".join(map(with_default, defaults, defaults.values()))
+    if "command" in defaults:
+        parameters = "the [keys of programs](programs-host.md#keys)"
     facts = {
         "Summary": protocol.summary,
         "Source": protocol.paper,
         "Class": f"`{protocol.path}`",
-        "Parameters": "" if is_core else ", ".join(map(with_default, defaults, defaults.values())),
-        "Also accepted": ", ".join(f"`{key}` for `{alias}`" for alias, key in aliases),
+        "Parameters": "" if is_core else parameters,
         "Operations": "" if is_core else code_list(operations),
     }
     yield f"## `{protocol.name}`"

@@ -20,7 +20,7 @@ SCENARIO = {
     "oldest}` to drop the oldest instead of the newest. Default: `unbounded`.",
     "disk": "The latency of fsync: `{sync: 2ms}`. Default: 0.",
     "clocks": "Skew and drift by node: `{n1: {offset: 10ms, ppm: 50}}`. Default: exact clocks.",
-    "workload": "Operations that are invoked directly at nodes, at fixed times.",
+    "workload": "Operations at fixed times: the protocol's own, or a client's writes and reads.",
     "traffic": "Simulated clients, which send requests over the network.",
     "faults": "The faults to inject in every run.",
     "nemesis": "Random faults drawn from the seed: `auto`, or your own settings.",

@@ -315,6 +315,8 @@ _TABLE = (
         is_main=False,
         replaces="messages",
     ),
+    # Every write needs an fsync, whereas a read waits for one only if it overlaps a write. So the
+    # median of a mix jumps between the two latencies from seed to seed.
     Measure(
         "write_latency_s",
         "median write latency",

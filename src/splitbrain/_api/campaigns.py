@@ -165,7 +165,7 @@ def campaign(
             search, such as ``"fuzz-raft"`` or ``"fuzz-store"``.
         seeds: A count N for seeds 1 to N, or the seeds themselves.
         metrics: Metrics to plot, such as ``"qos.phi.t_d"``. Defaults to the main ones.
-        workers: The number of processes, or ``"auto"`` for one per core. With more than one, a
+        workers: The number of processes, or ``"auto"`` for one per CPU. With more than one, a
             script needs an ``if __name__ == "__main__"`` guard.
         stop_after: Stop after this many failing seeds. If you will test a fix with `fixed`, use
             about five: with fewer, the failure rate is so uncertain that `fixed` needs many more

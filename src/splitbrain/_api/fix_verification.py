@@ -182,7 +182,7 @@ def fixed(
         campaign: The result or the folder of a campaign that ran before the fix.
         kind: The failure kind to test. Defaults to the most frequent.
         confidence: The probability of detecting an unchanged failure rate, from 0.5 to below 1.
-        workers: The number of processes, or ``"auto"`` for one per core.
+        workers: The number of processes, or ``"auto"`` for one per CPU.
         time: Start no new seeds after this wall-clock time: seconds, or a string like ``"10m"``.
         out: A folder for the new seeds' results. Repeating the call resumes an unfinished test.
         trust: Allow importing code from the directory in which a stored campaign was started, if

@@ -175,7 +175,7 @@ def explore(
         bug_depth: For ``"pct"`` (probabilistic concurrency testing), the depth of the bugs to look
             for: how many pairs of events must occur in a particular order to trigger one.
         seed: The seed for generated operations and the random strategies.
-        workers: The number of processes for ``"bfs"``, or ``"auto"`` for one per core.
+        workers: The number of processes for ``"bfs"``, or ``"auto"`` for one per CPU.
         out: A folder in which to store a counterexample as a replayable run.
         **changes: Scenario overrides, as for `load`. If ``system`` is a protocol, you can set
             ``nodes`` and ``mistake``.

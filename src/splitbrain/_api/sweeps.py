@@ -139,7 +139,7 @@ def sweep(
         metrics: What to show: measures such as ``"detection_time_s"``, families such as
             ``"elections"``, or paths such as ``"qos.phi.t_d"``. They are computed even if the
             scenario does not list them. Defaults to the main measures.
-        workers: The number of processes, or ``"auto"`` for one per core.
+        workers: The number of processes, or ``"auto"`` for one per CPU.
         time: A wall-clock limit: seconds, or a string like ``"10m"``. It is checked whenever a run
             ends.
         seed_time: Count a run as hung after this wall-clock time; 0 disables the limit.

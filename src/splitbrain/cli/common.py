@@ -178,7 +178,7 @@ _quiet_flag = click.option(
     "-q", "--quiet", is_flag=True, help="Do not print progress or informational messages."
 )
 verbose_option = click.option(
-    "-v", "--verbose", is_flag=True, help="Print the full report instead of the summary."
+    "-v", "--verbose", is_flag=True, help="Print the report with all its details."
 )
 
 

@@ -60,7 +60,7 @@ def worker_count_option(default: str = "auto") -> Callable[[F], F]:
         default=default,
         show_default=True,
         metavar="N|auto",
-        help="Worker processes; auto: one per core.",
+        help="Worker processes; auto: one per CPU.",
     )
 
 

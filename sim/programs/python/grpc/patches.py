@@ -1,4 +1,4 @@
-"""Replace grpcio's C core, ``cygrpc``, with the simulated one while a host is running.
+"""Replace grpcio's C extension, ``cygrpc``, with the simulated one while a host is running.
 
 A channel or server that was created outside the host has the real core, so its use is refused.
 """

@@ -3,6 +3,9 @@
 Suppose that a shopping cart gets five operations, which return without a message. The kind
 ``operations`` would chart five latencies of zero. Its fitted form lists the operations with their
 results instead, and shows the replicas diverge and converge.
+
+The difference between replicas is that of the field which ``converged`` compares, so it includes a
+CRDT's metadata.
 """
 
 from __future__ import annotations
