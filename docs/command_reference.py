@@ -112,7 +112,9 @@ def command_sections() -> str:
     shared, parts = shared_rows(), []
     for name, command in all_commands():
         parts.append(f"{'###' if ' ' in name else '##'} {name}")
-        usage = command.collect_usage_pieces(click.Context(command))[1:]
+        # A command keeps the help option of its first context, which without these lacks `-h`.
+        context = click.Context(command, **main.context_settings)
+        usage = command.collect_usage_pieces(context)[1:]
         if usage and not isinstance(command, click.Group):
             parts.append(f"`{name} {' '.join(usage)}`")
         parts += paragraphs(command)
