@@ -39,14 +39,25 @@ def message_detail(value: Any) -> str:
 
     Fields are recognized by name, so a user's protocol gets the labels of a bundled one.
     """
+    message = _fields_of(value)
+    for field, (if_true, if_false) in _ANSWERS.items():
+        if isinstance(message.get(field), bool):
+            return if_true if message[field] else if_false
+    return truncate(_describe_content(message), _MAX_DETAIL)
+
+
+def message_variant(value: Any) -> str:
+    """Return ``refusal``, ``no entries`` or ``no rumors`` if a message is one, and else ""."""
+    message = _fields_of(value)
+    if any(message.get(field) is False for field in _ANSWERS if field != "commit"):
+        return "refusal"
+    return next((f"no {field}" for field in ("entries", "rumors") if message.get(field) == []), "")
+
+
+def _fields_of(value: Any) -> Mapping[str, Any]:
     while isinstance(value, dict) and value.get("$") == "Inner":
         value = value.get("value")
-    if not isinstance(value, dict):
-        return ""
-    for field, (if_true, if_false) in _ANSWERS.items():
-        if isinstance(value.get(field), bool):
-            return if_true if value[field] else if_false
-    return truncate(_describe_content(value), _MAX_DETAIL)
+    return value if isinstance(value, dict) else {}
 
 
 def _describe_content(message: Mapping[str, Any]) -> str:

@@ -4,7 +4,7 @@ import pytest
 
 import splitbrain as sb
 from splitbrain.sim.trace.query import Filter
-from splitbrain.views.diagram_labels import message_detail
+from splitbrain.views.diagram_labels import message_detail, message_variant
 from splitbrain.views.plots import view
 from splitbrain.views.plots.spacetime import select_diagram
 from splitbrain.views.plots.stored_plots import choose_plots
@@ -82,6 +82,7 @@ def test_stale_read_shows_its_calls_and_counts_the_heartbeats_left_out(stale_rea
     figure = sb.figure(STALE_READ, "spacetime", compress=True)
     calls = {"Put(x, 1) → ok", "Put(x, 2) → ok", "Get(x) → 1, expected 2"}
     assert calls | {"leader, term 1", "leader, term 2", "RequestVote(term 2)"} <= texts(figure)
+    assert "linearizable: c1's get(x) → 1, expected 2" in texts(figure)
     diagram = select_diagram(view(stale_read), compress=True)
     everything = Filter.parse("kind=message,drop")
     window = view(stale_read).within(diagram.window)
@@ -100,6 +101,47 @@ def test_election_under_load_is_drawn_without_the_clients():
     assert "VoteReply(yes)" in {one.label for one in diagram.arrows}
     assert "Request" in {one.kind for one in diagram.omitted}
     assert "Request" not in {one.kind for one in diagram.arrows}
+
+
+def test_timer_of_an_omitted_message_does_not_seem_to_cause_a_vote():
+    # At 2.01 s, n3 refuses T2, and its timer for another inquiry about T1 fires.
+    first = {"add": {"n2/a": 1, "n3/b": 1, "n4/c": 1}}
+    run = sb.run(
+        COMMIT,
+        nodes=4,
+        link={"latency": "10ms"},
+        parameters={"cooperative": True},
+        faults=[{"at": "1025ms", "for": "2s", "partition": [["n1", "n2"], ["n3", "n4"]]}],
+        workload=[
+            {"at": "1s", "node": "n1", "invoke": "Transact", "with": first},
+            {"at": "2s", "node": "n4", "invoke": "Transact", "with": {"add": {"n3/b": 2}}},
+        ],
+    )
+    omitted = select_diagram(view(run), compress=True).omitted
+    assert ("Inquire", "n3", 2_010_000) in {(one.kind, one.src, one.sent_us) for one in omitted}
+    figure = sb.figure(run, "spacetime", compress=True)
+    lanes = figure.axes[0]
+    timers = {at for line in lanes.lines if line.get_marker() == "o" for at in line.get_xdata()}
+    assert 1.51 in timers and 2.01 not in timers
+    assert {"Vote(no, T2)", "the partition heals"} <= texts(figure)
+    assert sum(arrow.get_linestyle() not in ("-", "solid") for arrow in lanes.patches) == 1
+
+
+def test_election_keeps_the_last_message_that_the_candidate_had_from_the_leader():
+    run = sb.run(
+        {"protocol": "raft", "nodes": 3, "duration": "2s", "checks": "auto"},
+        link={"latency": "8ms..15ms"},
+        parameters={"pre_vote": False},
+        faults=[{"at": "1500ms", "crash": "leader"}],
+        traffic={"clients": 3},
+    )
+    old, new = view(run).facts.tenures
+    diagram = select_diagram(view(run), compress=True)
+    messages = [*diagram.arrows, *diagram.omitted]
+    heard = [one for one in messages if (one.src, one.dst) == (old.node, new.node)]
+    assert not set(heard).isdisjoint(diagram.omitted)
+    assert max(heard, key=lambda one: one.end_us) in diagram.arrows
+    assert "candidate, term 2" in texts(sb.figure(run, "spacetime", compress=True))
 
 
 def test_cross_of_a_dropped_message_is_nearest_to_its_destination():
@@ -147,3 +189,17 @@ def test_short_runs_of_transactions_and_of_calls_store_a_diagram(stale_read):
 )
 def test_detail_of_a_message(fields, detail):
     assert message_detail({"$": "Message", **fields}) == detail
+
+
+@pytest.mark.parametrize(
+    ("fields", "variant"),
+    [
+        ({"granted": False}, "refusal"),
+        ({"granted": True}, ""),
+        ({"commit": False}, ""),  # a decision to abort refuses nothing
+        ({"rumors": []}, "no rumors"),
+        ({"rumors": ["v2"]}, ""),
+    ],
+)
+def test_variant_of_a_message(fields, variant):
+    assert message_variant({"$": "Message", **fields}) == variant

@@ -19,7 +19,7 @@ from splitbrain.views.plots.style import SECOND, seconds
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
-_MIN_GAIN = 2  # how much wider an arrow must get to be worth an uneven axis
+_MIN_GAIN = 1.5  # how much wider an arrow must get to be worth an uneven axis
 _MAX_HOP = 0.09  # the share of the axis that one latency may take
 _EQUAL_SHARE = 0.3  # of the idle periods' room, so that a short one remains visible
 _DIGIT_WIDTH = 6.0  # points

@@ -53,6 +53,9 @@ _BARS = {
 _STATE_NAMES = {"suspicion": "suspects", "doubt": "in doubt", "rumor": "knows the rumor"}
 _STEPS = {"operation": ("D", "invocation"), "timer": ("o", "timer"), "start": ("|", "start")}
 _FORCED: Any = {"marker": "s", "markersize": 3.5, "linestyle": ""}
+_EMPTY: Any = {"linewidth": 0.6, "alpha": 0.75}
+_VARIANTS = {"refusal": {"linestyle": (0, (2.5, 2))}, "no entries": _EMPTY, "no rumors": _EMPTY}
+"""How the arrow of each `message_variant` differs from the others of its type."""
 _MAX_WITH_VALUES = 12  # with more observations of a kind, their values would hide the arrows
 _MAX_FIRINGS = 4  # of a timer that is named
 _SIZE = 8.5  # of a label, in points, like the next three
@@ -126,9 +129,7 @@ class DiagramPainter:
             one
             for one in steps
             if one.node in self._rows and (one.node, one.t) not in silent
-            if (one.sends and (one.node, one.t) in sending)
-            or one.step == "operation"
-            or self._news_of(one)
+            if one.sends or one.step == "operation" or self._news_of(one)
         ]
         self._forced = [
             one for one in run.of_kind("Forced") if one.t >= run.begin_us and one.node in self._rows
@@ -141,6 +142,9 @@ class DiagramPainter:
         from matplotlib.patches import Patch
 
         handles: list[Artist] = [Line2D([], [], label=k, **look) for k, look in self._looks.items()]
+        for variant, look in _VARIANTS.items():
+            if any(one.variant == variant for one in self._arrows):
+                handles.append(Line2D([], [], label=variant, color=ink(), **look))
         present = {one.step for one in self._steps}
         mark: Any = {"linestyle": "", "markersize": 4.5, "markerfacecolor": paper()}
         for step, (marker, label) in _STEPS.items():
@@ -185,6 +189,9 @@ class DiagramPainter:
             self._placer.block(((left + right) / 2, y), right - left, self._bar - 7)
         for note in chain(self._decisions(), self._calls(), self._silence()):
             self._write_note(note)
+        if self._run.violated_us is not None:  # its line would strike a label through
+            x, _ = self._placer.point(self._run.violated_us, 0)
+            self._placer.block((x, self._placer.height / 2), 0, self._placer.height)
         self._label_arrows(lines)
         self._label_losses(lines)
         for note in chain(self._observations(), self._backlogs(), self._timers()):
@@ -370,11 +377,10 @@ class DiagramPainter:
             (seconds(one.sent_us), self._rows[one.src]),
             end,
             arrowstyle="-" if one.lost else "-|>,head_length=4.5,head_width=1.8",
-            linewidth=1.1,
             shrinkA=0,
             shrinkB=0,
             zorder=3,
-            **self._looks[one.kind],
+            **{"linewidth": 1.1, **self._looks[one.kind], **_VARIANTS.get(one.variant, {})},
         )
         self._axes.add_patch(arrow)
         placer.add_line(start, (x, y), one.label)
@@ -510,10 +516,14 @@ def _protocol_states(run: RunView, links: Container[tuple[str, str]]) -> Iterato
                 labels = [
                     one.format(filling) for one in STATE_LABELS[kind] if text or "{" not in one
                 ]
+                if kind == "leader" and text:  # the legend explains the colour, but not the term
+                    labels.insert(1, filling)
                 if kind == "suspicion":  # without the verb, a peer's name would be a riddle
                     labels = [_detector_prefix(run, row["detector"]) + labels[0]]
                 until = min(end, removed_us.get(node, end)) if kind == "rumor" else end
                 yield _Bar(node, (start, until), _STATE_NAMES.get(kind, kind), labels, level)
                 yield _Bar(node, (until, end), _REMOVED, (), level)
     for node, start, end in run.story.candidacies:
-        yield _Bar(node, (start, end), "candidate", ["candidate"])
+        term = run.story.candidacy_terms.get((node, start))
+        labels = [f"candidate, {run.term_word} {term}", f"{run.term_word} {term}"] if term else []
+        yield _Bar(node, (start, end), "candidate", [*labels, "candidate"])

@@ -260,7 +260,8 @@ class Exchanges:
         elections = [one for one in here if is_election(one)]
         notable = [one for one in here if one.operations or one.news or is_election(one)]
         roots = {one.root["id"] for one in notable}
-        routine = [one for one in here if one.root["id"] not in roots]
+        whole = [one for one in here if one.root["t"] >= window[0]]
+        routine = [one for one in whole if one.root["id"] not in roots]
         if (calls or elections) and run.operations and not run.details().history:
             notable = [*calls, *elections]  # the other clients are only a background load
             routine = [one for one in routine if one.root["node"] in run.nodes]
@@ -270,9 +271,10 @@ class Exchanges:
             for _, streak in groupby(own, key=lambda one: one.pattern)
         ]
         firsts = [streak[0] for streak in streaks]
-        yield _ids([*notable, *firsts, *(streak[-1] for streak in streaks)])
-        yield _ids([*notable, *firsts])
-        yield _ids(notable)
+        needed = _ids(notable) | _last_heartbeats(run.within(window), inside)
+        yield needed | _ids([*firsts, *(streak[-1] for streak in streaks)])
+        yield needed | _ids(firsts)
+        yield needed
         if calls:  # an election is then only the background, for which its votes will do
             votes = {
                 n
@@ -284,6 +286,27 @@ class Exchanges:
 
 def _ids(exchanges: Sequence[_Exchange]) -> set[int]:
     return {number for one in exchanges for number in one.arrows}
+
+
+def _last_heartbeats(run: RunView, arrows: Mapping[int, MessageArrow]) -> set[int]:
+    """Return the last round that each candidate received from a leader: its timeout began there."""
+    from_leaders = {
+        number: one
+        for led in run.facts.tenures
+        for number, one in arrows.items()
+        if one.src == led.node and led.from_us <= one.sent_us <= led.to_us
+    }
+    received = [one for _, one in sorted(from_leaders.items()) if not one.lost]
+    rounds = set()
+    for node, at_us, _ in run.story.candidacies:
+        earlier = [one for one in received if one.dst == node and one.end_us <= at_us]
+        if earlier and at_us <= run.end_us:
+            rounds.add((earlier[-1].src, earlier[-1].sent_us))
+    return {
+        number
+        for number, one in from_leaders.items()
+        if (one.src, one.sent_us) in rounds and one.dst in run.nodes
+    }
 
 
 def _doubt_end(doubt: Doubt, run: RunView) -> int:

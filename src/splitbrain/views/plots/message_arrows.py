@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Container, Iterable, Iterator, Sequence
 from statistics import median
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -11,7 +11,7 @@ from splitbrain.report.run_timeline.values import revive
 from splitbrain.sim.cluster.twins import SUFFIX
 from splitbrain.sim.reasons import decode_drop_reason
 from splitbrain.sim.trace.query import value_type_name
-from splitbrain.views.diagram_labels import LOSS_WORDS, message_detail
+from splitbrain.views.diagram_labels import LOSS_WORDS, message_detail, message_variant
 from splitbrain.views.plots.observation_labels import observation_labels
 from splitbrain.views.plots.single_run_results import Span
 from splitbrain.views.trace_observations import event_observations
@@ -30,6 +30,7 @@ class MessageArrow(NamedTuple):
     end_us: int
     lost: str = ""
     detail: str = ""
+    variant: str = ""
 
     @property
     def label(self) -> str:
@@ -52,7 +53,7 @@ class StepMarker(NamedTuple):
     text: str
     labels: tuple[str, ...] = ()
     trigger: str = ""
-    sends: bool = False
+    sends: bool = False  # a message that is drawn
     kinds: tuple[str, ...] = ()  # those that ``text`` names
 
 
@@ -97,15 +98,19 @@ def _message_arrow(event: Event, events: Sequence[Event]) -> MessageArrow:
     if lost == "message":  # the fault of that name
         lost = LOSS_WORDS[lost]
     kind, detail = value_type_name(event["value"]) or "", message_detail(event["value"])
-    return MessageArrow(kind, src, sent, event["node"], event["t"], lost, detail)
+    variant = message_variant(event["value"])
+    return MessageArrow(kind, src, sent, event["node"], event["t"], lost, detail, variant)
 
 
-def step_markers(events: Iterable[Event], span: Span) -> Iterator[StepMarker]:
+def step_markers(
+    events: Iterable[Event], span: Span, senders: Container[int | None] = ()
+) -> Iterator[StepMarker]:
     """Yield a diagram marker for each event that a node handles in the interval ``span``.
 
-    A message delivery gets a marker only if its handler emitted an observation.
+    A message delivery gets a marker only if its handler emitted an observation. ``senders`` are
+    the positions in ``events`` of the steps whose messages are drawn.
     """
-    for event in events:
+    for number, event in enumerate(events):
         is_step = event["kind"] in ("start", "timer", "operation", "message")
         if not is_step or not span[0] <= event["t"] <= span[1]:
             continue
@@ -124,7 +129,7 @@ def step_markers(events: Iterable[Event], span: Span) -> Iterator[StepMarker]:
             labels = observation_labels(text, observed[0].fields)[:-1]
         elif not observed and event["kind"] == "operation":
             labels = (trigger,)
-        sends = any("send" in effect for effect in event.get("effects", ()))
+        sends = number in senders
         yield StepMarker(
             event["t"], event["node"], event["kind"], text, labels, trigger, sends, kinds
         )

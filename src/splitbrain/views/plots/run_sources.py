@@ -121,7 +121,7 @@ def read_from_memory(run: RunResult) -> RunSource:
         accrual_detectors=_accrual_detectors(detectors, recorder.next_id) if recorder else {},
         recorded=tuple if recorder is None else RecordedEvents(recorder),
         counterexample=counterexample_of_run(run),
-        checks=[found.to_json() for _, found in run.checks],
+        checks=[{"check": name, **found.to_json()} for name, found in run.checks],
         has_short_trace=recorder is None or recorder.next_id <= _MAX_REPLAYED_EVENTS,
     )
 

@@ -26,9 +26,9 @@ from splitbrain.views.plots.message_arrows import (
     median_latency_us,
     step_markers,
 )
-from splitbrain.views.plots.single_run_results import RunView, Span
+from splitbrain.views.plots.single_run_results import FaultSpan, RunView, Span
 from splitbrain.views.plots.style import legend_above, panels_of, time_figure
-from splitbrain.views.plots.swimlanes import shade
+from splitbrain.views.plots.swimlanes import names_faults_in_place, shade
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -119,7 +119,10 @@ def select_diagram(
             f"too many messages to plot: {len(arrows):,} from {_format_span(window)}, limit "
             f"{MAX_MESSAGES}; use a shorter --window, or --only 'type={arrows[0].kind}'"
         )
-    steps = list(step_markers(events, window))
+    # By event, since a timer may fire at the very instant at which its node answers a message.
+    drawn = set(arrows)
+    senders = {events[number]["cause"] for number, one in by_event.items() if one in drawn}
+    steps = list(step_markers(events, window, senders))
     return Diagram(
         window, arrows, steps, len(found), omitted, compress, has_subject, only is not None
     )
@@ -195,6 +198,12 @@ def draw_diagram(run: RunView, diagram: Diagram) -> Figure:
         run, nodes, arrows, diagram.omitted, diagram.steps, is_filtered=diagram.is_filtered
     )
 
+    run = _with_heals(run)
+    wrong = next((one for one in run.counterexample if one.is_offending and one.note), None)
+    if wrong and run.violated_check:  # a check's own words are about its model
+        call = f"{wrong.client}'s {wrong.request} → {wrong.result}"
+        run = replace(run, violation=f"{run.violated_check}: {call}, {wrong.note}")
+
     def prepare(axes: Axes) -> None:
         if scale:
             scale.apply(axes)
@@ -224,6 +233,14 @@ def draw_diagram(run: RunView, diagram: Diagram) -> Figure:
         engine.execute(figure)
     painter.paint(lanes)
     return figure
+
+
+def _with_heals(run: RunView) -> RunView:
+    """Name the end of each partition like a fault, if there is room for that above the lanes."""
+    ends = {one.end_us for one in run.faults if one.groups and one.end_us}
+    faults = [*run.faults, *(FaultSpan(at_us, None, "the partition heals") for at_us in ends)]
+    named = replace(run, faults=tuple(sorted(faults, key=lambda one: one.start_us)))
+    return named if names_faults_in_place(named) else run
 
 
 def _lanes_height(count: int) -> float:

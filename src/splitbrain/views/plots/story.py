@@ -53,6 +53,7 @@ class Story:
         outages: The outages, as the metric ``operations`` measures them.
         grounds: The ground of the suspicions that began at each (monitor, target, time in µs).
         pre_candidacies: Like ``candidacies``, for the pre-votes.
+        candidacy_terms: The term of the candidacy that began at each (node, time in µs), or 0.
     """
 
     fault_words: Mapping[int, str] = field(default_factory=dict)
@@ -63,6 +64,7 @@ class Story:
     outages: Unavailability | None = None
     grounds: Mapping[tuple[str, str, int], Ground] = field(default_factory=dict)
     pre_candidacies: Sequence[tuple[str, int, int]] = ()
+    candidacy_terms: Mapping[tuple[str, int], int] = field(default_factory=dict)
 
 
 def read_story(record: RunRecord) -> Story:
@@ -70,11 +72,13 @@ def read_story(record: RunRecord) -> Story:
     leaderships = shown_facts(record).tenures
     candidacies = []
     pre_candidacies = []
+    candidacy_terms = {}
     for node, changes in group_by(record.states.roles, lambda one: one.node).items():
         ends = [*(one.at_us for one in changes[1:]), record.end_us]
         for one, end_us in zip(changes, ends, strict=True):
             if one.role == "candidate":
                 candidacies.append((node, one.at_us, end_us))
+                candidacy_terms[node, one.at_us] = one.term
             elif one.role in CANDIDATES:
                 pre_candidacies.append((node, one.at_us, end_us))
     names: dict[tuple[str, int], list[str]] = {}
@@ -95,6 +99,7 @@ def read_story(record: RunRecord) -> Story:
         outages,
         grounds,
         pre_candidacies,
+        candidacy_terms,
     )
 
 
