@@ -57,7 +57,7 @@ def _links(scenario: Scenario) -> Iterator[Remark]:
         if link.get("loss") in (1, "1") and LOSS_UNTIL not in written:
             yield Remark(
                 f"`{path}.loss: 1` means 100%, so every message is lost",
-                Kind.WARNING,
+                Kind.OBSTACLE,
                 remedy={f"{path}.loss": "1%"},
                 advice="for one percent, write `1%`",
             )

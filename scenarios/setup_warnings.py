@@ -35,7 +35,7 @@ def setup_remarks(run: RunResult) -> tuple[Remark, ...]:
     found += misleading_settings(run.scenario)
     found += short_timeout_warnings(run)
     found += of_kind(Kind.WARNING, (*_dead_relay_warnings(run), *_cut_fault_warnings(run)))
-    found += of_kind(Kind.WARNING, refused_script_warnings(run))
+    found += of_kind(Kind.OBSTACLE, refused_script_warnings(run))
     found += ignored_setting_remarks(run)
     return tuple(dict.fromkeys(found))
 

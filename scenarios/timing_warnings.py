@@ -8,7 +8,7 @@ protocols declare their timeouts; see `RoundTrips`.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Container, Iterator, Mapping, Sequence
 from itertools import product
 from math import inf, log, log1p
 from random import Random
@@ -70,15 +70,16 @@ def short_timeout_warnings(run: RunResult) -> Iterator[Remark]:
     """
     processes = _processes(run)
     if any("detectors" in spec_of(type(process)).params for process in processes.values()):
+        written = run.scenario.parameters.get("detectors") or ()
         for monitor in processes.values():
-            yield from _interval_warnings(monitor, processes)
+            yield from _interval_warnings(monitor, processes, written)
     if not _is_productive_search(run):
         yield from _round_trip_warnings(run, processes)
         yield from raft_timing.why_not_workable_when_slowed(_election_timers(processes), run)
 
 
 def _warning(reason: str, remedy: Mapping[str, str] | None = None, advice: str = "") -> Remark:
-    return Remark(reason, Kind.WARNING, remedy=remedy or {}, advice=advice)
+    return Remark(reason, Kind.OBSTACLE, remedy=remedy or {}, advice=advice)
 
 
 def _processes(run: RunResult) -> dict[NodeId, Any]:
@@ -126,8 +127,13 @@ def _round_trip_warnings(run: RunResult, processes: Mapping[NodeId, Any]) -> Ite
             )
 
 
-def _interval_warnings(monitor: Any, processes: Mapping[NodeId, Any]) -> Iterator[Remark]:
-    """Compare the timeouts that do not adapt with the longest interval of a monitored node."""
+def _interval_warnings(
+    monitor: Any, processes: Mapping[NodeId, Any], written: Container[str] = ()
+) -> Iterator[Remark]:
+    """Compare the timeouts that do not adapt with the longest interval of a monitored node.
+
+    An override can change only the detectors that the scenario has ``written``.
+    """
     from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
     from splitbrain.protocols.detectors.timeouts import Deadline, FixedTimeout
 
@@ -142,11 +148,13 @@ def _interval_warnings(monitor: Any, processes: Mapping[NodeId, Any]) -> Iterato
         # After a heartbeat at time 0, the deadline equals the timeout.
         timeout_us = estimator.heartbeat(1, 0).deadline_us() or 0
         if timeout_us < interval_us:
+            longer = format_duration(3 * interval_us)
             yield _warning(
                 f"the timeout of the detector {name} ({format_duration(timeout_us)}) is below the "
                 f"heartbeat interval ({format_duration(interval_us)}), so it suspects live nodes "
                 "between heartbeats",
-                advice=f"under `detectors`, set {key}: {format_duration(3 * interval_us)}",
+                {f"detectors.{name}.{key}": longer} if name in written else {},
+                advice=f"under `detectors`, set {key}: {longer}",
             )
 
 

@@ -135,7 +135,7 @@ class _Flaw(NamedTuple):
     @property
     def warning(self) -> Remark:
         remedy = {"election_timeout": _usual_range(self.cure_us)}
-        return Remark(self.why, Kind.WARNING, remedy=remedy)
+        return Remark(self.why, Kind.OBSTACLE, remedy=remedy)
 
 
 def why_not_workable(timers: Mapping[NodeId, Timers], topology: Topology) -> Iterator[Remark]:

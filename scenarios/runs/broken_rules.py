@@ -103,7 +103,7 @@ class BrokenRules:
         name, _, _ = guarantee.partition(": ")  # the instance follows
         if "seed" not in row:
             sentence = f"the run also violates a guarantee of Raft, {guarantee}"
-            return Remark(f"also violated: {name}", Kind.HARM, sentence=sentence)
+            return Remark("also violated", Kind.HARM, name, sentence=sentence)
         sentence = (
             f"of {pluralize(self._runs, 'run')} that broke a rule of standard Raft, "
             f"{self._harmed_runs:,} also violated a guarantee; in seed {row['seed']}, {guarantee}"
@@ -120,7 +120,7 @@ class BrokenRules:
             return [Remark(unsafe, Kind.HARM)]
         fact = f"{runs} broke a rule of standard Raft, but no guarantee of {_CHECK}"
         usual = "Most runs of real bugs look the same, because the harm needs rarer faults"
-        reason = f"{fact}, like most runs of real bugs"
+        reason = f"{runs} broke a rule of Raft, but no guarantee; that often takes rarer faults"
         remarks = [Remark(reason, Kind.HARM, sentence=f"{fact}. {usual}")]
         if self._can_except:
             names = ", ".join(sorted(self._excepted | self._rules))

@@ -47,7 +47,7 @@ def derived_bound_remarks(
         f"{cls.__name__} is slower by design, write a bound of your own, as in "
         f"`checks: {format_flow(checks)}`"
     )
-    condition = "the bundled class's bound is too short by design"
+    condition = "it needs more time by design (splitbrain derived this bound)"
     yield Remark(condition, Kind.RELAXATION, remedy=remedy, sentence=sentence)
 
 

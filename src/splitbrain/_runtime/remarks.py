@@ -28,8 +28,10 @@ class Kind(Enum):
     """What became of the requests. It is shown unless a check is violated."""
     HARM = auto()
     """A further consequence of a failure."""
+    OBSTACLE = auto()
+    """A warning of a setting with which the protocol cannot work. It is always shown."""
     WARNING = auto()
-    """A setting that cannot work, or has no effect. It is always shown."""
+    """A setting that has no effect, or another than it seems to. It is always shown."""
     PREMISE = auto()
     """What the reader must know under any verdict, such as what the protocol was tested as."""
     LIMIT = auto()
@@ -47,7 +49,8 @@ class Remark:
     Attributes:
         reason: A clause without any advice. Remarks with the same reason share a line.
         kind: Why it matters.
-        subject: The guarantee that was not checked for this reason, if there is one.
+        subject: The guarantee that was not checked for this reason, or for a `HARM` the one that
+            was violated.
         remedy: The overrides that remove the remark, as YAML values by dotted path.
         advice: The remedy in words, as a clause. It is needed only if overrides cannot express it.
         sentence: The whole sentence, if it says more than the other fields.

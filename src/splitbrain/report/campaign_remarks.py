@@ -9,7 +9,7 @@ from typing import Any
 from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain.report.assumptions import assumption_remarks
 from splitbrain.report.client_links import client_link_remarks
-from splitbrain.report.remarks import Remarks
+from splitbrain.report.remarks import Remarks, for_each_node
 from splitbrain.scenarios.completion.transactions import SAME_OPTIONS_NOTE
 from splitbrain.scenarios.model import Scenario
 
@@ -21,6 +21,7 @@ def campaign_remarks(summary: Summary, scenario: Scenario | None, told: Sequence
     remarks = [*_relaxations(summary["failures"], told), *_notes(summary)]
     if scenario is not None:
         remarks += [*assumption_remarks(scenario), *client_link_remarks(scenario)]
+        remarks = [*for_each_node(remarks, scenario)]
     if "unvaried" in summary:  # its note says more
         remarks = [remark for remark in remarks if remark.reason != SAME_OPTIONS_NOTE]
     demoted = [] if shows_limits(summary) else [Kind.LIMIT]

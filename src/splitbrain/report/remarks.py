@@ -8,8 +8,9 @@ from dataclasses import replace
 from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain.report.explanation.brief import wrapped
 from splitbrain.report.sanitize import one_line
+from splitbrain.scenarios.model import Scenario
 
-_ALWAYS = (Kind.WARNING, Kind.PREMISE)
+_ALWAYS = (Kind.OBSTACLE, Kind.WARNING, Kind.PREMISE)
 _SHOWN_KINDS = {
     "ok": (Kind.OUTCOME, *_ALWAYS, Kind.LIMIT),
     "unknown": (Kind.PROBLEM, *_ALWAYS, Kind.OUTCOME, Kind.LIMIT),
@@ -17,13 +18,13 @@ _SHOWN_KINDS = {
 }
 """By verdict, the kinds that the default report shows, in their order."""
 _REMEDIED_KINDS = {
-    "ok": (Kind.WARNING, Kind.LIMIT, Kind.PREMISE),
-    "unknown": (Kind.WARNING, Kind.PROBLEM, Kind.LIMIT, Kind.PREMISE),
-    "violated": (Kind.WARNING, Kind.RELAXATION, Kind.PREMISE),
+    "ok": (Kind.OBSTACLE, Kind.WARNING, Kind.LIMIT, Kind.PREMISE),
+    "unknown": (Kind.OBSTACLE, Kind.PROBLEM, Kind.WARNING, Kind.LIMIT, Kind.PREMISE),
+    "violated": (Kind.OBSTACLE, Kind.WARNING, Kind.RELAXATION, Kind.PREMISE),
 }
-"""By verdict, the kinds that may supply the one remedy. A warning outranks its consequences."""
+"""By verdict, the kinds that may supply the one remedy. An obstacle outranks its consequences."""
 _CONSEQUENCES = {
-    Kind.WARNING: (Kind.PROBLEM, Kind.OUTCOME, Kind.LIMIT),
+    Kind.OBSTACLE: (Kind.OUTCOME, Kind.LIMIT),
     Kind.PROBLEM: (Kind.LIMIT,),
 }
 """By the kind that has the remedy, what an inconclusive report omits after its first problem."""
@@ -52,9 +53,11 @@ class Remarks:
     def text(self, remark: Remark) -> str:
         """Word a remark. Only the one with the report's remedy keeps its advice."""
         text = remark.reason
-        if remark.subject:
+        if remark.kind is Kind.HARM and remark.subject:
+            text = f"{text}: {remark.subject}"
+        elif remark.subject:
             text = f"not checked: {remark.subject}, because {text}"
-        elif remark.kind is Kind.WARNING:
+        elif remark.kind in (Kind.OBSTACLE, Kind.WARNING):
             text = f"warning: {text}"
         is_advised = remark is self.remedied and not remark.remedy
         return f"{text}; {remark.advice}" if is_advised else text
@@ -81,6 +84,21 @@ class Remarks:
                 yield from wrapped(f"{label}: {remark}", "  ")
 
 
+def for_each_node(remarks: Iterable[Remark], scenario: Scenario) -> Iterator[Remark]:
+    """Extend each remedy to the nodes that have their own value, which a parameter's would miss."""
+    own = scenario.raw.get("node_parameters") or {}
+    for remark in remarks:
+        remedy = dict(remark.remedy)
+        for path, value in remark.remedy.items():
+            name = path.removeprefix("parameters.")
+            nodes = (node for node in own if name.partition(".")[0] in own[node])
+            remedy |= {f"node_parameters.{node}.{name}": value for node in nodes}
+        if remedy == remark.remedy:
+            yield remark
+        else:
+            yield replace(remark, remedy=remedy)
+
+
 def _merged(remarks: Iterable[Remark]) -> list[Remark]:
     """Join the remarks of one kind that have the same reason. The first one's remedy is kept."""
     groups: dict[tuple[Kind, str], list[Remark]] = {}
@@ -89,5 +107,6 @@ def _merged(remarks: Iterable[Remark]) -> list[Remark]:
     merged = []
     for group in groups.values():
         subjects = dict.fromkeys(remark.subject for remark in group if remark.subject)
-        merged.append(replace(group[0], subject=", ".join(subjects)))
+        sentence = next((remark.sentence for remark in group if remark.sentence), "")
+        merged.append(replace(group[0], subject=", ".join(subjects), sentence=sentence))
     return merged

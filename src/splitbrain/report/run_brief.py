@@ -43,6 +43,7 @@ from splitbrain.scenarios.model import UNKNOWN_BOUND
 from splitbrain.scenarios.reading.environments import describe_environment
 from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain.scenarios.runs.caveats import BOUND_FACTOR
+from splitbrain.scenarios.runs.unchecked_logs import UNDECIDED_CATCH_UP
 from splitbrain.sim.check.result import Ok
 from splitbrain.sim.units import format_duration, format_seconds
 
@@ -68,7 +69,10 @@ def brief_report(run: RunResult) -> Iterator[str]:
 def report_without_reruns(run: RunResult) -> str:
     """Return the report, with only as much of an explanation as the run's trace gives."""
     with without_reruns(run):
-        return "\n".join(brief_report(run))
+        lines = [*brief_report(run)]
+    if run.verdict == "violated" and run.on == "simulator":
+        lines += ["", "next:     sb.explain(run), which reruns the seed to find the cause"]
+    return "\n".join(lines)
 
 
 def heading_lines(run: RunResult) -> Iterator[str]:
@@ -203,7 +207,16 @@ def _with_bound(scenario: Scenario, name: str, result: Result) -> str:
         if bound_us <= 0:
             return f"{text} (in a longer run)"
         bound_us *= factor
-    return f"{text} (bound {format_duration(bound_us)})" if bound_us > 0 else text
+    if bound_us <= 0 or not _has_tested_bound(result):
+        return text
+    return f"{text} (bound {format_duration(bound_us)})"
+
+
+def _has_tested_bound(result: Result) -> bool:
+    if isinstance(result, Ok) and UNDECIDED_CATCH_UP in result.facts():
+        return False
+    counts = [instances for rule, instances in result.evaluated if rule.liveness]
+    return any(counts) or not counts
 
 
 def _scope(result: Result) -> object:

@@ -14,6 +14,7 @@ from splitbrain.report.client_links import client_link_remarks
 from splitbrain.report.maelstrom import missing_key_remarks
 from splitbrain.report.metrics_brief import describe_transactions
 from splitbrain.report.number_format import duration
+from splitbrain.report.remarks import for_each_node
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.checker_inputs import is_bundled
 from splitbrain.scenarios.checks.commit import in_doubt
@@ -44,6 +45,10 @@ _LONGER_SEARCH = (
 
 def remarks_on(run: RunResult) -> Iterator[Remark]:
     """Yield every remark. Of those of one kind, the first that has a remedy is preferred."""
+    return for_each_node(_all_remarks(run), run.scenario)
+
+
+def _all_remarks(run: RunResult) -> Iterator[Remark]:
     yield from _problems(run)
     yield from _other_violations(run)
     yield from _requests(run)
@@ -88,7 +93,7 @@ def _other_violations(run: RunResult) -> Iterator[Remark]:
         # The check's name may say more than the kind, such as the detector.
         names.append(parsed.without_module() if parsed.id == kind else kind)
     if names:
-        yield Remark(f"also violated: {join_first(names, _MAX_LISTED)}", Kind.HARM)
+        yield Remark("also violated", Kind.HARM, join_first(names, _MAX_LISTED))
 
 
 def _notes(run: RunResult) -> list[Remark]:
@@ -156,7 +161,9 @@ def _idle_faults(run: RunResult) -> Iterator[Remark]:
     if idle and run.verdict.rule != "faults-take-effect":
         is_few = len(idle) <= _MAX_NAMED
         listed = "; ".join(idle) if is_few else f"{len(idle)} faults (see --verbose)"
-        kind = Kind.DETAIL if run.verdict == "violated" else Kind.PREMISE
+        # A search's failure has many such faults, and after an exception no fault can act.
+        is_noise = run.error is not None or (failures(run) and run.scenario.has_optional_faults)
+        kind = Kind.DETAIL if is_noise else Kind.PREMISE
         yield Remark(f"no effect: {listed}", kind)
 
 

@@ -6,11 +6,12 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from splitbrain._runtime.text import pluralize
-from splitbrain.report.assumptions import assumption_lines
+from splitbrain.report.assumptions import assumed_section_lines, assumption_remarks
 from splitbrain.report.campaign import MAX_EXPLAINED_KINDS
 from splitbrain.report.explanation.brief import counterexample_lines
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.many_runs import verdict_lines
+from splitbrain.report.remarks import Remarks, for_each_node
 from splitbrain.report.run_summary import replay_command, scenario_heading
 from splitbrain.report.table import coloured, table
 from splitbrain.scenarios.model import Scenario
@@ -56,7 +57,12 @@ def seeds_summary(
         yield from ("", *counterexample_lines(f"seed {result['seed']}", explanation))
     if totals is not None:
         yield from ("", *verdict_lines(totals, "seed"))
-    yield from assumption_lines(scenario, is_brief=not verbose)
+    remarks = Remarks("ok", for_each_node(assumption_remarks(scenario), scenario))
+    yield from remarks.lines()
+    if verbose:
+        yield from assumed_section_lines(scenario.completion)
+    if not violated:
+        yield from remarks.remedy_lines()
     if violated:
         yield ""
     yield from (f"replay:   {replay_command(result)}" for result in violated[:10])

@@ -61,8 +61,9 @@ def explained_violation(run: RunResult) -> str:
     """Return a headline and the explanation of a run's earliest violation."""
     kind, violation = failures(run)[0]
     explanation = _explain(run)
-    headline = violation.why
-    if isinstance(explanation, Explanation) and explanation.happened not in violation.why:
+    # The advice to relax a check must follow the cause.
+    headline = violation.why if violation.relaxation is None else violation.message
+    if isinstance(explanation, Explanation) and explanation.happened not in headline:
         headline = explanation.happened
     headline = _without_kind(headline, violation)
     return f"{one_line(f'{kind}: {headline}')}\n\n{_text_of_run(run, explanation)}"

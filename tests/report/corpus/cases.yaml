@@ -21,6 +21,25 @@ raft-without-jitter:
   parameters: {election_timeout: 1s}
   duration: 6s
   traffic: {clients: 1, think: 1s}
+node-with-its-own-timeout:
+  protocol: raft
+  nodes: 3
+  link: {latency: 100ms}
+  node_parameters: {n1: {election_timeout: 150ms..200ms}}
+  duration: 6s
+  traffic: {clients: 1, think: 1s}
+unrelated-warning:
+  protocol: raft
+  nodes: 3
+  node_parameters: {n1: {priority: 10}}
+  faults: [{at: 1s, after: {sends: InstallSnapshot}, crash: n2}]
+untested-bound:
+  protocol: raft
+  nodes: 3
+  traffic: {clients: 1, think: 100ms}
+  faults: [{at: 1s, for: 1900ms, crash: n1}]
+  duration: 2900ms
+  checks: [replicated-log: {bound: 10s}]
 write-and-read:
   protocol: raft
   nodes: 3

@@ -108,7 +108,8 @@ def _as_evidence(
                 label = step.label
         if step.kind in STEPS and (witness.liveness or not gist) and not effects.main_changes():
             # Of a step without changes, an effect on the state is one on its timers.
-            gist += [effect.forms[2] for effect in step.short_effects if effect.kind == "state"]
+            timers = [effect for effect in step.short_effects if effect.kind == "state"]
+            gist += [timer.forms[2] for timer in timers if timer.flat not in gist]
         is_in_timeline = step.kind not in (*STEPS, *WIRE) and witness.record is not None
         if gist or not is_in_timeline:
             yield replace(step, gist=tuple(gist), gist_label=label)

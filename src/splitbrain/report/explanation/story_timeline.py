@@ -183,7 +183,9 @@ def _outcome_lines(outcomes: list[Fact], faults: list[Fact]) -> list[list[Fact]]
 
 
 def _clock_entries(explanation: Explanation, witness: Witness) -> Iterator[Entry]:
-    """Yield the wrong clocks. One rerun does not prove them needed, so many yield to a cause."""
-    if witness.clocks and (len(witness.clocks) <= _MAX_CLOCKS or not has_proven_cause(explanation)):
+    """Yield the wrong clocks. One rerun does not prove them needed, so a cause gets the room."""
+    if witness.clocks:
         text = "; ".join(witness.clocks)
+        if len(witness.clocks) > _MAX_CLOCKS and has_proven_cause(explanation):
+            text = f"{len(witness.clocks)} clock errors (see --verbose)"
         yield Entry(0, 0, "fault", text)
