@@ -158,11 +158,14 @@ def test_bad_arguments_are_explained(
 
 
 def test_an_early_stop_prints_its_reason_and_how_to_resume(alone: Splitbrain, tiny: Path) -> None:
-    seeds = ["--seeds", f"{FIRST_BAD - 2}..999999", "--out", "out"]
-    stopped = alone(tiny.name, *seeds, "--until-failure")
-    assert "1 seed has failed; use --resume --stop-after 2" in stopped.stderr
-    again = alone(tiny.name, *seeds, "--time", "0s", "--resume")
-    assert "time limit reached; use --resume" in again.stderr
+    command = [tiny.name, "--seeds", f"{FIRST_BAD - 2}..999999", "--until-failure"]
+    stopped = alone(*command)
+    (folder,) = Path("runs").glob("*-campaign-*")
+    options = stopped.stderr.partition("1 seed has failed; add ")[2].partition(" to find")[0]
+    assert options == f"--resume --out {folder} --stop-after 2"
+    alone(*command, "--time", "0s")  # a newer campaign, which has no failure
+    again = alone(*command, *options.split(), "--time", "0s")
+    assert f"time limit reached; add --resume --out {folder} to" in again.stderr
     assert stopped.exit_code == again.exit_code == 1
 
 

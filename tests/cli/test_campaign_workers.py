@@ -94,6 +94,6 @@ def test_a_campaign_survives_a_killed_worker_and_ctrl_c(tmp_path: Path, scenario
         finally:
             command.kill()
     assert command.returncode == 130
-    assert "use --resume" in errors
+    assert "add --resume --out out to continue" in errors
     assert "Traceback" not in errors and "Warning:" not in errors
     assert b"worker died" not in rows.read_bytes()

@@ -161,7 +161,8 @@ def command(
     from splitbrain.search.campaign.campaign import Stop, plan_campaign
     from splitbrain.search.campaign.campaign_directory import IDENTITY, claim_folder
 
-    if until_failure and stop_after is not None:
+    # The hint after a first failure adds --resume and --stop-after to the same command.
+    if until_failure and stop_after is not None and not resume:
         ctx.fail("--until-failure means --stop-after 1; give only one of them")
     if new is not None and (option := given_seed_option(ctx)):
         ctx.fail(f"--new chooses the seeds; leave out {option}")
@@ -191,7 +192,7 @@ def command(
             f"nothing to resume, so a new campaign starts in {path}; --resume needs the same "
             "scenario, --set and --out as before"
         )
-    stop = Stop(1 if until_failure else stop_after, time_s)
+    stop = Stop(stop_after or (1 if until_failure else None), time_s)
     more: dict[str, Any] = {"chunk": chunk, "seed_s": seed_us / 1e6, "explains": True}
     if not is_silent:
         more |= {"announce": note, "is_brief": not verbose}

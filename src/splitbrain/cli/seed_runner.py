@@ -14,6 +14,7 @@ import click
 
 from splitbrain._runtime.fast_exit import is_command_without_foreign_code
 from splitbrain._runtime.import_path import extend_import_path
+from splitbrain._runtime.shell import quote
 from splitbrain._runtime.text import pluralize
 from splitbrain.cli.closed_terminal import raise_if_pipe_is_closed
 from splitbrain.cli.common import duration, note
@@ -117,7 +118,7 @@ def run_seeds(
             )
         ended = True
     except KeyboardInterrupt as error:
-        resume = "use --resume with the same options" if advises else "repeat the command"
+        resume = f"add {_resume_options(folder)}" if advises else "repeat the command"
         count = len(folder) - len(folder.deferred)
         done = pluralize(count, "seed is", "seeds are")
         note(f"\ninterrupted; {done} complete and stored; {resume} to continue")
@@ -134,11 +135,16 @@ def run_seeds(
 
 def _stop_reason(stop: Stop, folder: Folder) -> str:
     """Explain why the campaign stopped early, and how to resume it."""
-    bad = len(folder.bad)
+    bad, resume = len(folder.bad), _resume_options(folder)
     if stop.failures is None or bad < stop.failures:
-        return "stopped: time limit reached; use --resume to run the remaining seeds"
+        return f"stopped: time limit reached; add {resume} to continue"
     failed = pluralize(bad, "seed has failed", "seeds have failed")
-    return f"stopped: {failed}; use --resume --stop-after {bad + 1} to find the next one"
+    return f"stopped: {failed}; add {resume} --stop-after {bad + 1} to find the next one"
+
+
+def _resume_options(folder: Folder) -> str:
+    """Name the folder too, because ``--resume`` alone takes the scenario's newest one."""
+    return f"--resume --out {quote(str(folder.path))}"
 
 
 @contextmanager
