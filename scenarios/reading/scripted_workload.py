@@ -40,7 +40,7 @@ from splitbrain.sim.validation import (
 )
 
 _SYNONYMS = {"write": "put", "set": "put", "read": "get"}
-_KEYS_WITHOUT_LOAD = {"client", "machine", "workload", "balance", "keys"}
+_KEYS_WITHOUT_LOAD = {"client", "machine", "workload", "balance", "keys", "pinned"}
 """The keys of ``traffic`` that also apply to a script, and so ask for no generated operations."""
 
 

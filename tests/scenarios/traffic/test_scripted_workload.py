@@ -104,6 +104,52 @@ def test_written_traffic_keeps_its_load_beside_the_script():
     assert {call.node for call in run.history if call.call.key != "x"} == {"c1", "c2"}
 
 
+def test_calls_that_name_no_server_are_shown_beside_other_load():
+    calls = (entry.replace("node: leader, ", "") for entry in (PUT, GET))
+    run = sb.run(script(*calls, more="traffic: {clients: 2, think: 100ms}\nduration: 3s"))
+    assert calls_in(run) == ["Put(x, 1) at c3 succeeds", "Get(x) at c4 returns 1"]
+
+
+def test_repeated_entry_has_a_line_for_each_stretch_with_one_result():
+    reads = GET.replace("at: 2s", "at: 1.1s, every: 20ms, times: 45")
+    run = sb.run(script(PUT, reads, PUT.replace("1s", "1.49s").replace("value: 1", "value: 2")))
+    assert calls_in(run) == [
+        "Put(x, 1) at n4 succeeds",
+        "Get(x) at n4 returns 1 (20 calls)",
+        "Put(x, 2) at n4 succeeds",
+        "Get(x) at n4 returns 2 (25 calls)",
+    ]
+
+
+def test_long_script_of_different_calls_is_folded_and_then_cut():
+    writes = [
+        PUT.replace("1s", f"{1000 + 100 * n}ms").replace("e: 1", f"e: {n}") for n in range(42)
+    ]
+    assert calls_in(sb.run(script(*writes))) == ["Put(x, 0) … Put(x, 41) at n4 succeeds (42 calls)"]
+    reads = GET.replace("at: 2s", "at: 1050ms, every: 100ms, times: 42")
+    lines = calls_in(sb.run(script(*writes, reads)))
+    assert lines[0] == "44 earlier calls are not listed"
+    assert lines[-1] == "Get(x) at n4 returns 41"
+
+
+def test_pinned_clients_ask_for_no_load():
+    run = sb.run(script(PUT, GET, more="traffic: {pinned: true}"))
+    assert len(run.history) == 2
+
+
+@pytest.mark.parametrize(("client", "result"), [("{}", "succeeds"), ("{attempts: 1}", "times out")])
+def test_lost_request_is_resent_to_the_same_server(client, result):
+    more = f"faults: [{{at: 900ms, for: 200ms, partition: [[c1]]}}]\ntraffic: {{client: {client}}}"
+    (line,) = calls_in(sb.run(script(PUT, more=more)))
+    assert line.startswith(f"Put(x, 1) at n4 {result} after")
+
+
+def test_write_whose_resent_request_is_refused_is_not_called_refused():
+    faults = "faults: [{at: 1s, after: {sends: AppendEntries}, crash: trigger, for: 200ms}]"
+    (line,) = calls_in(sb.run(script(PUT, more=faults)))
+    assert line.startswith("Put(x, 1) at n4 has an unknown outcome after")
+
+
 def test_calls_imply_their_clients():
     calls = [{"at": "1s", "client": "c3", "get": "x"}]
     assert sb.load({"protocol": "raft", "traffic": {"calls": calls}}).traffic.clients == 3
@@ -113,8 +159,9 @@ def test_call_to_a_crashed_server_neither_fails_over_nor_delays_others():
     reads = "{at: 2s, every: 1s, times: 8, node: n4, invoke: Get, with: {key: x}}"
     faults = "faults: [{at: 1.5s, for: 1s, crash: leader}]"
     run = sb.run(script(PUT, reads, GET, more=faults))
-    assert calls_in(run)[1:3] == ["Get(x) at n4 times out after 5s", "Get(x) at n2 returns 1"]
-    # Seven refusals after the last fault do not show that the cluster has stalled.
+    assert calls_in(run)[1] == "Get(x) at n2 returns 1"
+    assert calls_in(run)[2].startswith("Get(x) at n4 is refused after")  # resent after its restart
+    # Eight refusals after the last fault do not show that the cluster has stalled.
     assert len(calls_in(run)) == 10
     assert run.verdict == "ok"
 

@@ -5,14 +5,19 @@ They are what the user wants to know about, so they do not count toward a timeli
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
-from typing import TYPE_CHECKING, Any
+from bisect import bisect_left
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from itertools import groupby
+from typing import TYPE_CHECKING, Any, NamedTuple
 
+from splitbrain._runtime.text import pluralize
 from splitbrain.protocols.clients.directed import NO_SERVER
 from splitbrain.protocols.clients.messages import NOT_LEADER, STEPPED_DOWN
+from splitbrain.protocols.clients.policy import ClientOptions
 from splitbrain.protocols.clients.session_client import TIMEOUT
 from splitbrain.report.number_format import duration
-from splitbrain.report.run_timeline.facts import Fact, joined
+from splitbrain.report.run_timeline.facts import Fact, format_nodes, group_by, joined
+from splitbrain.report.run_timeline.model import MAX_LINES
 from splitbrain.report.run_timeline.operations import find_servers, format_call, is_read
 from splitbrain.report.run_timeline.values import format_result, shorten
 from splitbrain.sim.cluster import OperationRecord
@@ -25,74 +30,136 @@ MAX_CALLS = 40
 _NOTABLE_WAIT_US = 100_000
 
 
-def script_of(record: RunRecord) -> dict[int, Mapping[str, Any]]:
-    """Return the entry of each scripted operation by its id, unless the script is a long one.
+class _Result(NamedTuple):
+    """What became of a call, and when to show that. ``detail`` follows the length of its wait."""
 
-    A script that states its ``clients`` and names no server may be the shrinker's, whose calls are
-    listed like other operations.
+    at_us: int
+    words: str
+    detail: str = ""
+    waited_us: int = 0
+
+
+class _Shown(NamedTuple):
+    """A scripted call, with the server or role that its entry names, and the one that it asked."""
+
+    call: OperationRecord
+    server: str | None
+    asked: str | None
+    result: _Result
+
+
+def script_of(record: RunRecord) -> dict[int, Mapping[str, Any]]:
+    """Return the entry of each scripted operation by its id.
+
+    A script that states its ``clients``, names no server and runs beside no load may be the
+    shrinker's or a state machine's, whose calls are listed like other operations.
     """
     traffic = record.scenario.get("traffic")
     if not isinstance(traffic, Mapping) or "maelstrom" in traffic:
         return {}
     entries = [*traffic.get("calls", ()), *traffic.get("also", ())]
     implies_clients = "calls" in traffic and "clients" not in traffic
-    if len(entries) > MAX_CALLS or not (implies_clients or any("server" in e for e in entries)):
+    has_load = "calls" not in traffic and traffic.get("operations") != 0
+    if not entries or not (implies_clients or has_load or any("server" in e for e in entries)):
         return {}
+    unmatched = group_by(
+        (call for call in record.history if call.node not in record.group_of),
+        lambda call: (call.node, type(call.call).__name__.lower()),
+    )
     script: dict[int, Mapping[str, Any]] = {}
     for entry in entries:
         # A real cluster makes a call a little after its time.
         due_us = record.untraced.startup_us + parse_duration(entry["at"])
-        made = (
-            call.id
-            for call in record.history
-            if call.node == entry["client"] and call.node not in record.group_of
-            if call.invoked_us >= due_us and call.id not in script
-            if type(call.call).__name__.lower() in entry
-        )
-        if (number := next(made, None)) is not None:
-            script[number] = entry
+        calls = next(filter(None, (unmatched.get((entry["client"], key)) for key in entry)), [])
+        place = bisect_left(calls, due_us, key=lambda call: call.invoked_us)
+        if place < len(calls):
+            script[calls.pop(place).id] = entry
     return script
 
 
 def script_facts(record: RunRecord, until_us: int) -> Iterator[Fact]:
-    """Yield each scripted call at the time of its answer, or of its start if it got none."""
+    """Yield each scripted call at the time of its answer, or of its start if it got none.
+
+    In a long script, the repetitions of a call share a line for as long as they have the same
+    result. If that leaves too many lines, so do the calls that differ only in their arguments.
+    """
     script = record.cached(script_of)
     if not script:
         return
-    asked = find_servers(record).asked_first
-    for call in (call for call in record.history if call.id in script):
-        name, server = shorten(format_call(call.call)[1]), script[call.id].get("server")
-        if call.outcome and call.outcome.kind == "fail" and call.outcome.value == NO_SERVER:
-            at_us, text = call.invoked_us, f"{name} is not sent: there is no {server}"
-        else:
-            target = server or call.node
+    asked_first = find_servers(record).asked_first
+    options = record.scenario["traffic"].get("client") or {}
+    has_timeout = "timeout" in options
+    timeout_us = parse_duration(options["timeout"]) if has_timeout else ClientOptions().timeout_us
+    shown = []
+    for call in record.history:
+        if call.id in script and call.invoked_us <= until_us:
+            asked = server = script[call.id].get("server")
             if server and server not in record.group_of:  # a role, which only a trace resolves
-                target = asked.get(call.id, f"the {server}")
-            at_us, result = _result(call, target, until_us)
-            text = f"{name} at {target} {result}"
-        yield Fact(at_us, "operation", joined, (call.node,), text, key=call.id)
+                asked = asked_first.get(call.id, f"the {server}")
+            shown.append(_Shown(call, server, asked, _result(call, asked, until_us, timeout_us)))
+    lines = [[one] for one in shown]
+    if len(lines) > MAX_LINES:
+        lines = _fold(shown, lambda call: format_call(call)[1])
+    if len(lines) > MAX_CALLS:
+        lines = _fold(shown, lambda call: format_call(call)[0])
+    if omitted := [one for line in lines[:-MAX_CALLS] for one in line]:
+        count = pluralize(len(omitted), "earlier call is", "earlier calls are")
+        yield _fact(omitted, f"{count} not listed")
+    for line in lines[-MAX_CALLS:]:
+        yield _fact(line, _describe(line))
 
 
-def _result(call: OperationRecord, target: str, until_us: int) -> tuple[int, str]:
-    """Return the time at which to show a call, and its result in words."""
+def _fold(shown: Sequence[_Shown], name_of: Callable[[object], str]) -> list[list[_Shown]]:
+    """Group the calls of one name and target into stretches with the same result, in time order."""
+    lines = []
+    for series in group_by(shown, lambda one: (name_of(one.call.call), one.server)).values():
+        stretches = groupby(series, lambda one: (one.asked, one.result.words, one.result.detail))
+        lines += [list(stretch) for _, stretch in stretches]
+    return sorted(lines, key=lambda line: line[0].result.at_us)
+
+
+def _fact(line: Sequence[_Shown], text: str) -> Fact:
+    times_us = [one.result.at_us for one in line]
+    clients = tuple(dict.fromkeys(one.call.node for one in line))
+    key = line[0].call.id
+    return Fact(min(times_us), "operation", joined, clients, text, key=key, last_us=max(times_us))
+
+
+def _describe(line: Sequence[_Shown]) -> str:
+    first = line[0]
+    names = [shorten(format_call(one.call.call)[1]) for one in line]
+    name = names[0] if len(set(names)) == 1 else f"{names[0]} … {names[-1]}"
+    count = f" ({len(line):,} calls)" if len(line) > 1 else ""
+    outcome = first.call.outcome
+    if outcome and outcome.kind == "fail" and outcome.value == NO_SERVER:
+        return f"{name} is not sent: there is no {first.server}{count}"
+    target = first.asked or format_nodes(one.call.node for one in line)
+    longest_us = max(one.result.waited_us for one in line)
+    preposition = "within" if len(line) > 1 else "after"
+    after = f" {preposition} {duration(longest_us)}" if longest_us >= _NOTABLE_WAIT_US else ""
+    return f"{name} at {target} {first.result.words}{after}{first.result.detail}{count}"
+
+
+def _result(call: OperationRecord, server: str | None, until_us: int, timeout_us: int) -> _Result:
     outcome, completed_us = call.outcome, call.completed_us
     if outcome is None or completed_us is None:
-        return call.invoked_us, "gets no answer"
+        return _Result(call.invoked_us, "gets no answer")
     waited_us = completed_us - call.invoked_us
     if outcome.kind != "ok" and outcome.value == TIMEOUT:
         doubt = ", and may have taken effect" if outcome.kind == "info" else ""
-        return call.invoked_us, f"times out after {duration(waited_us)}{doubt}"
+        return _Result(call.invoked_us, f"times out after {duration(waited_us)}", doubt)
     if completed_us > until_us:
-        return call.invoked_us, "is pending"
-    after = f" after {duration(waited_us)}" if waited_us >= _NOTABLE_WAIT_US else ""
+        return _Result(call.invoked_us, "is pending")
     value = format_result(outcome.value)
     if outcome.kind == "ok":
-        if value or is_read(format_call(call.call)[0]):
-            return completed_us, f"returns {value or 'no value'}{after}"
-        return completed_us, f"succeeds{after}"
-    # A client that chooses its servers may have had an earlier attempt accepted.
-    if outcome.value == NOT_LEADER and target != call.node:
-        return completed_us, f"is refused{after}: {target} replies that it is not the leader"
+        has_value = value or is_read(format_call(call.call)[0])
+        words = f"returns {value or 'no value'}" if has_value else "succeeds"
+        return _Result(completed_us, words, waited_us=waited_us)
+    words = "fails" if outcome.kind == "fail" else "has an unknown outcome"
     reason = "the leader has stepped down" if outcome.value == STEPPED_DOWN else value
-    verb = "fails" if outcome.kind == "fail" else "has an unknown outcome"
-    return completed_us, f"{verb}{after}: {reason}" if reason else f"{verb}{after}"
+    if outcome.value == NOT_LEADER and server:
+        reason = f"{server} replies that it is not the leader"
+        # A client that has resent its request may have had an earlier attempt accepted.
+        if outcome.kind == "fail" or waited_us < timeout_us:
+            words = "is refused"
+    return _Result(completed_us, words, f": {reason}" if reason else "", waited_us)
