@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, Final, Literal, NamedTuple
 
+from splitbrain._compat.pickles import completes_old_pickles
 from splitbrain._runtime.remarks import Remark
 from splitbrain.protocols.machines.kv import Put
 from splitbrain.protocols.values import NodeId
@@ -96,6 +97,7 @@ class DerivedCheck(NamedTuple):
     rules: tuple[str, ...]
 
 
+@completes_old_pickles()
 @dataclass(frozen=True, slots=True)
 class Completion:
     """What the loader added to a short scenario; see :mod:`splitbrain.scenarios.completion`.
@@ -157,6 +159,7 @@ class Original(NamedTuple):
     other_settings: Mapping[str, Any]
 
 
+@completes_old_pickles()
 @dataclass(frozen=True, slots=True)
 class Scenario:
     """A validated experiment: protocol, cluster, network, workload, faults and checks.

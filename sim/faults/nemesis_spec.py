@@ -11,6 +11,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any, Literal, cast, get_args
 
+from splitbrain._compat.pickles import completes_old_pickles
 from splitbrain.protocols.values import MS
 from splitbrain.sim.faults.faults import NAMES
 from splitbrain.sim.faults.nemesis_kinds import KINDS, NEWEST, PERMANENT_CRASH, Kind, Version
@@ -41,6 +42,7 @@ BUDGET_MAX = 10_000
 """Upper limit on ``budget``, needed because the whole plan is generated before the run."""
 
 
+@completes_old_pickles(release=(1, 1))
 @dataclass(frozen=True, slots=True, kw_only=True)
 class NemesisSpec:
     """Limits on the fault plans that the nemesis generates. Invalid values raise FieldErrors.

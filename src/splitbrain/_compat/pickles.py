@@ -1,9 +1,12 @@
-"""Completes the faults that earlier releases pickled, whose state has values but no names."""
+"""Completes the records that earlier releases pickled, which lack the fields added since."""
 
 from __future__ import annotations
 
-from dataclasses import Field
-from typing import Any
+from collections.abc import Callable
+from dataclasses import Field, fields
+from typing import Any, TypeVar
+
+T = TypeVar("T", bound=type)
 
 _SINCE_0_7 = ("enospc", "interleave", "torn", "power_loss")
 _SINCE_0_8 = ("supposed", "repeating_entry")
@@ -16,3 +19,27 @@ def with_added_fields(fields: tuple[Field[Any], ...], state: list[Any]) -> list[
     missing = [name for name in _NEWEST_FIRST if name in names][: len(names) - len(state)]
     stored = dict(zip((name for name in names if name not in missing), state, strict=True))
     return [stored.get(field.name, field.default) for field in fields]
+
+
+def completes_old_pickles(**former: object) -> Callable[[T], T]:
+    """Decorate a dataclass with slots, to which fields with plain defaults have been appended.
+
+    A field that a pickle lacks gets its value in ``former``, or else its default.
+    """
+
+    def restore(record: Any, state: Any) -> None:
+        declared = fields(record)
+        if isinstance(state, list):  # a frozen dataclass stores values without names
+            stored = dict(zip((field.name for field in declared), state, strict=False))
+        else:
+            attributes, slots = state
+            stored = {**(attributes or {}), **slots}
+        defaults = {field.name: field.default for field in declared}
+        for name, value in (defaults | former | stored).items():
+            object.__setattr__(record, name, value)
+
+    def decorate(cls: T) -> T:
+        cls.__setstate__ = restore  # type: ignore[attr-defined]
+        return cls
+
+    return decorate
