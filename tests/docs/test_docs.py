@@ -125,7 +125,7 @@ def test_readme_quotes_a_stale_read_that_needs_its_seeded_bug(tmp_path: Path) ->
     save_files("README", tmp_path)
     (quoted,) = re.findall(r'a stale read: "(.*?)"', PAGES["README"])
     run = sb.run(tmp_path / "stale.yaml")
-    assert quoted in str(run.timeline) and run.verdict.verdict == "violated"
+    assert quoted in str(run) and run.verdict.verdict == "violated"
     assert sb.run(tmp_path / "stale.yaml", mistake=None).verdict.verdict == "ok"
 
 
