@@ -180,10 +180,12 @@ def test_file_has_precedence_over_a_class(tiny):
 def test_commands_of_a_failing_campaign_work(splitbrain):
     found = splitbrain("fuzz", "ideas:Silent", "--until-failure", "--workers", 1)
     assert found.exit_code == 1
-    repeat, shrink, fixed = printed_commands(found.stdout)
+    repeat, shrink = printed_commands(found.stdout)
     repeated = splitbrain(*repeat)
     assert repeated.exit_code == 1
-    assert splitbrain(*shrink, "--runs", 5).exit_code == 0
+    shrunk = splitbrain(*shrink, "--runs", 5)
+    assert shrunk.exit_code == 0
+    *_, fixed = printed_commands(shrunk.stdout)
     assert splitbrain(*fixed, "--workers", 1).exit_code == 1
 
 

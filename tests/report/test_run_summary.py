@@ -51,7 +51,7 @@ def test_violation_report_shows_later_messages_and_a_working_replay_command(
 
 @pytest.mark.slow
 def test_without_a_trace_the_command_to_run_again_works_too(splitbrain: Splitbrain) -> None:
-    done = splitbrain("run", VIOLATED, "--no-trace")
+    done = splitbrain("run", VIOLATED, "--no-trace", "--verbose")
     (line,) = [line for line in done.stdout.splitlines() if line.startswith("replay:")]
     assert splitbrain(*shlex.split(line.removeprefix("replay:"))[1:]).exit_code == 1
 

@@ -166,10 +166,10 @@ class Calm(Heartbeat):
 
 def test_a_false_invariant_is_explained_and_ends_with_the_command():
     report = failure_of(Calm)
-    assert re.search(r"> +[0-9.]+s +n1 +timer Expire", report)
+    assert re.search(r"[0-9.]+s +n1 fires timer Expire", report)
     assert rerun(report).exit_code in (0, 4)  # the protocol violates no check
     pasted = report_of(lambda: exec(steps_in(report), {"Calm": Calm}))
-    assert re.search(r"> +[0-9.]+s +n1 +timer Expire", pasted)
+    assert re.search(r"[0-9.]+s +n1 fires timer Expire", pasted)
     assert pasted.splitlines()[-1].startswith("to run it again (without your assertions): ")
 
 

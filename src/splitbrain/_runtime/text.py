@@ -48,6 +48,12 @@ def is_repetition(text: str, earlier: str) -> bool:
     return all(clause in earlier for clause in text.split("; "))
 
 
+def after_repetition(text: str, earlier: str) -> str:
+    """Return ``text``, with an ellipsis in place of ``earlier`` if it only continues that."""
+    is_continued = bool(earlier) and text.startswith(earlier)
+    return f"…{text[len(earlier) :]}" if is_continued else text
+
+
 def truncate(text: str, max_length: int, ellipsis: str = "…") -> str:
     """Truncate ``text`` to ``max_length`` characters, ending with ``ellipsis`` if it was longer."""
     return text if len(text) <= max_length else text[: max_length - len(ellipsis)] + ellipsis

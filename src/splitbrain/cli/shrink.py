@@ -192,6 +192,7 @@ def _shrink_campaign(
         print_text(f"{len(shrunk)} of {len(chosen)} kinds of failure shrunk into {out}")
         # pytest's default import mode rejects test files that have the same name.
         print_text(f"test all: python -m pytest --import-mode=importlib {shell.quote(str(out))}")
+        print_text(shell.with_trust(f"after a fix: splitbrain fixed {shell.quote(folder)}"))
 
 
 def _print(result: ShrinkResult, needs: Needs | None, as_json: bool, verbose: bool) -> None:

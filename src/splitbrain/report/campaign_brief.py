@@ -13,7 +13,14 @@ from pathlib import Path
 from typing import Any
 
 from splitbrain._runtime import shell
-from splitbrain._runtime.text import is_repetition, join_first, join_with_and, pluralize, truncate
+from splitbrain._runtime.text import (
+    after_repetition,
+    is_repetition,
+    join_first,
+    join_with_and,
+    pluralize,
+    truncate,
+)
 from splitbrain.report.campaign_remarks import campaign_remarks, has_line_to_paste, shows_limits
 from splitbrain.report.explanation.brief import WIDTH, cause_lines, first_few, story_lines, wrapped
 from splitbrain.report.explanation.model import Explanation
@@ -262,7 +269,9 @@ def _story(failure: Summary, said: str = "") -> Iterator[str]:
             yield from wrapped(f"{heading} violates: {found.property}")
         yield from story_lines(found)
         if not is_repetition(found.happened, said):
-            yield from wrapped(f"At {format_timestamp(found.time_us)}: {found.happened}", "  ")
+            announced = failure.get("happened", "")
+            news = after_repetition(found.happened, announced if announced in said else "")
+            yield from wrapped(f"At {format_timestamp(found.time_us)}: {news}", "  ")
         yield from cause_lines(found)
     else:
         yield from wrapped(f"{heading}: {failure['why']}")

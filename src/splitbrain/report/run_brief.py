@@ -43,6 +43,7 @@ from splitbrain.scenarios.model import UNKNOWN_BOUND
 from splitbrain.scenarios.reading.environments import describe_environment
 from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain.scenarios.runs.caveats import BOUND_FACTOR
+from splitbrain.scenarios.runs.fitting_record import fitting_of
 from splitbrain.scenarios.runs.unchecked_logs import UNDECIDED_CATCH_UP
 from splitbrain.sim.check.result import Ok
 from splitbrain.sim.units import format_duration, format_seconds
@@ -85,7 +86,9 @@ def heading_lines(run: RunResult) -> Iterator[str]:
     size = f"{pluralize(len(scenario.nodes), 'node')}{real}, {length}, seed {run.seed}"
     yield from supposition_lines(run.supposition)
     yield from wrapped(f"{_heading(scenario)} ({size})")
-    if scenario.drawn and run.verdict != "violated":  # a failure names the options that it needs
+    # The failure of one of our searches names only the options that it needs.
+    is_our_search = bundled_original(scenario.raw) is not None or fitting_of(scenario) is not None
+    if scenario.drawn and not (is_our_search and run.verdict == "violated"):
         yield _drawn_line(scenario)
     if scenario.environment:
         yield from wrapped(describe_environment(scenario.environment))

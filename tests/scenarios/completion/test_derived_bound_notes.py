@@ -64,7 +64,9 @@ def test_campaign_has_the_note(tmp_path, monkeypatch):
     (tmp_path / "slow.yaml").write_text(f"protocol: {__name__}:GossipsRarely\nchecks: auto\n")
     words = ["fuzz", "slow.yaml", "--num-seeds", "1", "--workers", "1"]
     output = " ".join(CliRunner().invoke(main, words).stdout.split())
-    assert "whose bound this is: --set checks." in output.partition("VIOLATED 1 seed")[2]
+    assert (
+        "(splitbrain derived this bound): --set checks." in output.partition("VIOLATED 1 seed")[2]
+    )
 
 
 class DiscardsRumors(RumorMongering):

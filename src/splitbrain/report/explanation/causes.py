@@ -12,6 +12,7 @@ from splitbrain.report.diagnosis.majorities import blocks_messages
 from splitbrain.report.diagnosis.violations import explain_refusals, find_causes
 from splitbrain.report.explanation.faults import FaultIndex
 from splitbrain.report.explanation.model import with_diagnoses
+from splitbrain.scenarios.checks.checker_inputs import is_bundled
 from splitbrain.scenarios.checks.violation_kinds import failures
 
 if TYPE_CHECKING:
@@ -60,6 +61,11 @@ def with_causes(
     is_in_code = departure is not None and (departure.is_cause or bool(departure.feature))
     if not is_in_code and not any(cause.is_circumstantial for cause in causes):
         note = f"Cause: {note}"
+        scenario = run.scenario
+        is_correct_code = is_bundled(scenario) and not scenario.mistake
+        if is_correct_code and explanation.is_missed_deadline:  # its steps are all routine
+            steps = tuple(replace(step, is_aside=True) for step in explanation.steps)
+            explanation = replace(explanation, steps=steps)
     return with_diagnoses(replace(explanation, causes=tuple(causes)), note, first=True)
 
 
