@@ -153,7 +153,7 @@ def _interval_warnings(
                 f"the timeout of the detector {name} ({format_duration(timeout_us)}) is below the "
                 f"heartbeat interval ({format_duration(interval_us)}), so it suspects live nodes "
                 "between heartbeats",
-                {f"detectors.{name}.{key}": longer} if name in written else {},
+                {f"parameters.detectors.{name}.{key}": longer} if name in written else {},
                 advice=f"under `detectors`, set {key}: {longer}",
             )
 
