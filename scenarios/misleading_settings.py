@@ -16,7 +16,9 @@ from typing import Any
 
 from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain._runtime.text import join_first
+from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.model import LOSS_UNTIL, Scenario
+from splitbrain.scenarios.process.class_loading import is_bundled_protocol
 from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.plan import Plan, serialize_plan
 from splitbrain.sim.faults.targets import TRIGGER
@@ -32,7 +34,8 @@ _FaultOnLinks = f.Link | f.Hold | f.OneMessage | f.Reset
 
 
 def misleading_settings(scenario: Scenario) -> Iterator[Remark]:
-    """Yield the warnings. A search gets none, because its seeds draw such settings on purpose."""
+    """Yield the warnings. A search gets few, because its seeds draw such settings on purpose."""
+    yield from _durations_without_suffix(scenario)
     if scenario.drawn or scenario.raw.get("draw"):
         return
     yield from _links(scenario)
@@ -41,6 +44,20 @@ def misleading_settings(scenario: Scenario) -> Iterator[Remark]:
     if isinstance(scenario.topology, RegionTopology):
         yield from _unmatched_regions(scenario.topology)
         yield from _clients_left_out(scenario, scenario.topology)
+
+
+def _durations_without_suffix(scenario: Scenario) -> Iterator[Remark]:
+    """Find a class attribute that is named like a duration's key in a file, and not its field."""
+    for cls in dict.fromkeys(scenario.right.classes):
+        if is_bundled_protocol(cls):
+            continue
+        parameters = spec_of(cls).params
+        for name in parameters:
+            key = name.removesuffix("_us")
+            if key not in parameters and type(getattr(cls, key, None)) in (int, float, str):
+                reason = f"`{cls.__name__}.{key}` does not set the parameter `{key}`"
+                advice = f"in a class, its name is `{name}`, and its unit is the microsecond"
+                yield Remark(reason, Kind.WARNING, advice=advice)
 
 
 def _links(scenario: Scenario) -> Iterator[Remark]:

@@ -9,6 +9,7 @@ from click.testing import CliRunner
 
 import splitbrain as sb
 from splitbrain.cli import validate
+from splitbrain.protocols.commit.two_phase import TwoPhaseCommit
 from splitbrain.scenarios.misleading_settings import misleading_settings
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.setup_warnings import warnings_without_run
@@ -155,3 +156,17 @@ def test_hint_for_a_detectors_parameter_keeps_the_files_detectors(detectors, str
     scenario = {"protocol": "phi-accrual", "parameters": {"detectors": detectors}}
     assert fix in hint_of(scenario | {stray: 12})
     assert fix in hint_of(scenario | {"parameters": {"detectors": detectors, stray: 12}})
+
+
+class WithoutSuffix(TwoPhaseCommit):
+    vote_timeout = 5_000_000
+
+
+class WithSuffix(TwoPhaseCommit):
+    vote_timeout_us = 5_000_000
+
+
+def test_duration_of_a_class_without_its_suffix_is_pointed_out_even_in_a_search():
+    (warning,) = misleading_settings(sb.load("fuzz-2pc", protocol=WithoutSuffix))
+    assert "its name is `vote_timeout_us`" in str(warning)
+    assert not any(misleading_settings(sb.load("fuzz-2pc", protocol=WithSuffix)))
