@@ -9,11 +9,10 @@ from typing import Any
 from splitbrain._runtime.text import pluralize
 from splitbrain.report.explanation.brief import wrapped
 from splitbrain.report.sanitize import one_line
-from splitbrain.report.table import coloured
+from splitbrain.report.table import WIDTH, coloured
 
 _MAX_WARNINGS = 10
 _MAX_RULES = 8
-_WIDTH = 100
 _LABELS = {"ok": "HOLDS", "violated": "VIOLATED", "unknown": "INCONCLUSIVE", "error": "ERROR"}
 
 
@@ -81,7 +80,7 @@ def note_lines(result: Mapping[str, Any]) -> Iterator[str]:
 def _wrapped(text: str, indent: str) -> list[str]:
     return wrap(
         text,
-        _WIDTH,
+        WIDTH,
         initial_indent=indent,
         subsequent_indent=indent + "  ",
         break_on_hyphens=False,

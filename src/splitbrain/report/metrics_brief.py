@@ -10,9 +10,8 @@ from splitbrain._runtime.text import pluralize
 from splitbrain.report.metrics import flatten_values
 from splitbrain.report.number_format import NOTHING, duration, percent
 from splitbrain.report.sanitize import one_line
-from splitbrain.report.table import columns
+from splitbrain.report.table import WIDTH, columns
 
-_WIDTH = 100
 _MAX_ROWS = 2
 _Metric = Mapping[str, Any]
 
@@ -26,7 +25,7 @@ def brief_metric_lines(result: Mapping[str, Any]) -> Iterator[str]:
         elif metric or family not in skipped:
             yield from textwrap.wrap(
                 one_line(_line(family, metric)),
-                _WIDTH,
+                WIDTH,
                 subsequent_indent="  ",
                 break_on_hyphens=False,
                 max_lines=_MAX_ROWS,
@@ -37,7 +36,7 @@ def brief_metric_lines(result: Mapping[str, Any]) -> Iterator[str]:
         if family in skipped:  # wrapped, because the end says how to fix it
             state = "incomplete" if metric else "not measured"
             why = one_line(f"{family}: {state}; expected {skipped[family]}")
-            yield from textwrap.wrap(why, _WIDTH, subsequent_indent="  ")
+            yield from textwrap.wrap(why, WIDTH, subsequent_indent="  ")
 
 
 def _line(family: str, metric: Any) -> str:

@@ -10,6 +10,7 @@ from splitbrain._runtime.text import pluralize
 from splitbrain.protocols.values import MS
 from splitbrain.report.explanation import explain
 from splitbrain.report.explanation.brief import wrapped
+from splitbrain.report.many_runs import labelled_lines
 from splitbrain.report.run_summary import VERDICT_LABELS
 from splitbrain.report.table import coloured, columns
 from splitbrain.sim.check.result import without_title
@@ -32,19 +33,19 @@ def brief_exploration(
     explained = None
     if explanation is not None:  # the run replays the first path to a violation
         explained = next(name for name in found.paths if name in names["violated"])
-        yield from _labelled("violated", f"{explanation.check}: {explanation.property}")
+        yield from labelled_lines("violated", f"{explanation.check}: {explanation.property}")
         yield from explanation.brief_lines(faults=False)
         # A run's checks have more rules than the model's, and may fail before the path's last step.
         if explanation.time_us < len(found.paths[explained].steps) * MS:  # a step takes 1 ms
             yield from wrapped(f"also violated: {explained}: {_reason(explained, found)}")
     elif verdict.verdict == "ok":
-        yield from _labelled("ok", ", ".join(names["ok"]))
+        yield from labelled_lines("ok", ", ".join(names["ok"]))
     elif not found.results:
-        yield from _labelled(verdict.verdict, verdict.why)
+        yield from labelled_lines(verdict.verdict, verdict.why)
 
     for name in names["violated"]:
         if name != explained:
-            yield from _labelled("violated", f"{name}: {_reason(name, found)}")
+            yield from labelled_lines("violated", f"{name}: {_reason(name, found)}")
             yield from _path(name, found)
     undecided: dict[str, list[str]] = {}  # by their reason, which many of them share
     for name in names["unknown"]:
@@ -55,7 +56,7 @@ def brief_exploration(
     for why, properties in undecided.items():
         text = f"{', '.join(properties)}: {why}"
         if verdict.verdict == "unknown":
-            yield from _labelled("unknown", text)
+            yield from labelled_lines("unknown", text)
         else:
             yield from wrapped(f"unknown: {text}")
         for name in properties:
@@ -74,13 +75,6 @@ def brief_exploration(
         yield from wrapped(f"warning: {text}")
     if run is not None:
         yield from _next_commands(folder)
-
-
-def _labelled(verdict: str, text: str) -> Iterator[str]:
-    label = VERDICT_LABELS[verdict]
-    first_line, *other_lines = wrapped(f"{label}: {text}")
-    yield coloured(verdict, label) + first_line[len(label) :]
-    yield from other_lines
 
 
 def _reason(name: str, found: Exploration) -> str:

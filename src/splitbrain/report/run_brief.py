@@ -23,6 +23,7 @@ from splitbrain.report.explanation.brief import (
     violation_lines,
     wrapped,
 )
+from splitbrain.report.many_runs import labelled_lines
 from splitbrain.report.metrics_brief import brief_metric_lines
 from splitbrain.report.number_format import format_timestamp
 from splitbrain.report.remarks import Remarks
@@ -112,10 +113,10 @@ def after_heading(run: RunResult, details: Iterable[str] | None = None) -> Itera
         if cause := [*cause_lines(explanation)]:
             yield from ("", *cause)
     elif run.passed:
-        yield from _labelled("ok", _name_checks(run))
+        yield from labelled_lines("ok", _name_checks(run))
         yield from remarks.lines()
     else:
-        yield from _labelled("unknown", remarks.text(remarks.shown[0]))
+        yield from labelled_lines("unknown", remarks.text(remarks.shown[0]))
         yield from remarks.lines(skip=1)
     if details is None and explanation is None:
         yield from first_few([*_coverage_conditions(run)], _MAX_CONDITION_LINES, "lines")
@@ -171,13 +172,6 @@ def description_lines(run: RunResult) -> Iterator[str]:
 def without_module(check: str) -> str:
     """Shorten a name such as ``always[package.module:invariant]`` to ``always[invariant]``."""
     return CheckName.parse(check).without_module()
-
-
-def _labelled(verdict: str, text: str) -> Iterator[str]:
-    label = VERDICT_LABELS[verdict]
-    first_line, *other_lines = wrapped(f"{label}: {text}")
-    yield coloured(verdict, label) + first_line[len(label) :]
-    yield from other_lines
 
 
 def _name_checks(run: RunResult) -> str:

@@ -86,8 +86,9 @@ def story_lines(explanation: Explanation, *, faults: bool = True) -> Iterator[st
         yield from _wrap(row.text, start, " " * (len(start) + 2))
 
 
-def violation_lines(explanation: Explanation, label: str = "VIOLATED") -> Iterator[str]:
+def violation_lines(explanation: Explanation) -> Iterator[str]:
     """Yield the verdict: the check and what happened, and then what should have."""
+    label = "VIOLATED"
     first, *rest = wrapped(f"{label}: {explanation.check}: {explanation.happened}", hanging="    ")
     yield coloured("violated", label) + first[len(label) :]
     yield from rest
