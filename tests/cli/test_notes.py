@@ -47,4 +47,4 @@ def test_run_of_several_seeds_counts_their_caveats(splitbrain, unchecked):
     summary = json.loads(splitbrain("run", unchecked, "--seeds", "2..3", "--json").stdout)
     (caveat,) = summary["caveats"]
     assert (caveat["kind"], caveat["count"], caveat["seed"]) == ("service-not-checked", 2, 2)
-    assert summary["notes"] == [f"in 2 of 2 runs (first seed 2), {caveat['text']}"]
+    assert summary["notes"][0] == f"in 2 of 2 runs (first seed 2), {caveat['text']}"

@@ -157,7 +157,9 @@ def _skipped(run: RunResult) -> Iterator[Remark]:
 
 
 def _idle_faults(run: RunResult) -> Iterator[Remark]:
-    idle = [_describe_idle(entry) for entry in run.fault_entries if entry.idle]
+    excused = run.excused_faults if run.passed else []  # they have a caveat
+    entries = (entry for entry in run.fault_entries if entry.first not in excused)
+    idle = [_describe_idle(entry) for entry in entries if entry.idle]
     if idle and run.verdict.rule != "faults-take-effect":
         is_few = len(idle) <= _MAX_NAMED
         listed = "; ".join(idle) if is_few else f"{len(idle)} faults (see --verbose)"

@@ -99,7 +99,7 @@ def test_message_that_waits_for_the_disk_at_the_violation_is_not_sent(delay):
     assert "sends" not in stored.text
     assert "AppendEntries" in stored.effects[-1]
     assert stored.effects[-1].endswith("waits for the disk")
-    assert "waits for the disk" in "\n".join(found.brief_lines())
+    assert "have waited for the disk of n3" in " ".join(" ".join(found.brief_lines()).split())
 
 
 @pytest.mark.parametrize("seed", range(5))
