@@ -264,7 +264,8 @@ def _nodes(run: RunView, diagram: Diagram) -> list[str]:
     """List the diagram's rows: servers, then clients. Large clusters omit idle servers."""
     busy = dict.fromkeys(node for one in diagram.arrows for node in (one.src, one.dst))
     # The nodes that a rumor has missed are as telling as those that it has reached.
-    is_small = len(run.nodes) <= (3 * _MAX_IDLE_ROWS if run.facts.rumors else _MAX_IDLE_ROWS)
+    shows_spread = diagram.is_compressed and bool(run.facts.rumors)
+    is_small = len(run.nodes) <= (3 * _MAX_IDLE_ROWS if shows_spread else _MAX_IDLE_ROWS)
     is_about_pair = bool(diagram.omitted) and is_about_silence(run)
     if is_small and not is_about_pair:
         busy.update(dict.fromkeys(run.nodes))
