@@ -43,6 +43,8 @@ The codec hashes the old name, so that encoded data stays compatible.
 FORMER_FIELD_COUNTS = {
     "protocols.assumptions.Assumptions": (6, 10),
     "protocols.consensus.raft.options.RaftOptions": (24,),
+    "sim.check.result.Unknown": (6,),
+    "sim.check.result.Violated": (6,),
     "sim.programs.command.keys.Launch": (7, 8),
 }
 """How many fields each class had before fields with defaults were appended to it.

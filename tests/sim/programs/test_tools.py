@@ -194,7 +194,8 @@ def test_refusal_makes_a_campaign_inconclusive():
 @pytest.mark.slow
 def test_hash_seed_is_pinned_recorded_and_replayed(tmp_path):
     write_hash_order(tmp_path)
-    assert "identical (PYTHONHASHSEED=6640)" in python(tmp_path, "splitbrain", "run", "order.yaml")
+    report = python(tmp_path, "splitbrain", "run", "order.yaml", "--verbose")
+    assert "identical (PYTHONHASHSEED=6640)" in report
     python(tmp_path, "splitbrain", "run", "order.yaml", "--out", "run", PYTHONHASHSEED="7")
     replay = ("splitbrain", "replay", "run", "--trust")
     assert "IDENTICAL" in python(tmp_path, *replay)
