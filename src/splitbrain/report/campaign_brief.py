@@ -135,10 +135,10 @@ def findings(
 
 def remarks_of(summary: Summary, scenario: Scenario | None, explained: str | None) -> Remarks:
     """Return the remarks of `findings`."""
-    told = [] if explained is None else [explained]
+    explained_kinds = [] if explained is None else [explained]
     if summary["failures"]:
-        told.append(most_frequent(summary["failures"], explained)["kind"])
-    return campaign_remarks(summary, scenario, told)
+        explained_kinds.append(most_frequent(summary["failures"], explained)["kind"])
+    return campaign_remarks(summary, scenario, explained_kinds)
 
 
 def next_commands(

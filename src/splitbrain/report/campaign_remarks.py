@@ -16,9 +16,11 @@ from splitbrain.scenarios.model import Scenario
 Summary = Mapping[str, Any]
 
 
-def campaign_remarks(summary: Summary, scenario: Scenario | None, told: Sequence[str]) -> Remarks:
-    """Return the remarks. ``told`` has the kinds of failure whose stories the report tells."""
-    remarks = [*_relaxations(summary["failures"], told), *_notes(summary)]
+def campaign_remarks(
+    summary: Summary, scenario: Scenario | None, explained_kinds: Sequence[str]
+) -> Remarks:
+    """Return the remarks. ``explained_kinds`` are the failures whose stories are shown."""
+    remarks = [*_relaxations(summary["failures"], explained_kinds), *_notes(summary)]
     if scenario is not None:
         remarks += [*assumption_remarks(scenario), *client_link_remarks(scenario)]
         remarks = [*for_each_node(remarks, scenario)]
@@ -53,12 +55,12 @@ def _notes(summary: Summary) -> Iterator[Remark]:
             yield records.get(note, Remark(note, Kind.PREMISE))
 
 
-def _relaxations(failures: Sequence[Summary], told: Sequence[str]) -> Iterator[Remark]:
+def _relaxations(failures: Sequence[Summary], explained_kinds: Sequence[str]) -> Iterator[Remark]:
     """Yield how to relax each violated check. Without its story, nobody could decide on that."""
     for failure in failures:
         if "relaxation" in failure:
             remark = Remark.from_json(failure["relaxation"])
-            yield remark if failure["kind"] in told else _as_detail(remark)
+            yield remark if failure["kind"] in explained_kinds else _as_detail(remark)
 
 
 def _as_detail(remark: Remark) -> Remark:

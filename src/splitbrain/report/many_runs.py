@@ -13,7 +13,8 @@ from splitbrain.report.table import WIDTH, coloured
 
 _MAX_WARNINGS = 10
 _MAX_RULES = 8
-_LABELS = {"ok": "HOLDS", "violated": "VIOLATED", "unknown": "INCONCLUSIVE", "error": "ERROR"}
+VERDICT_LABELS = {"ok": "HOLDS", "violated": "VIOLATED", "unknown": "INCONCLUSIVE"}
+_LABELS = {**VERDICT_LABELS, "error": "ERROR"}
 
 
 def evidence_lines(summary: Mapping[str, Any], unit: str) -> Iterator[str]:

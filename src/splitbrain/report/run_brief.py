@@ -54,7 +54,6 @@ if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
     from splitbrain.sim.check.result import Result
 
-VERDICT_LABELS = {"ok": "HOLDS", "violated": "VIOLATED", "unknown": "INCONCLUSIVE"}
 _DEMO_PREFIX = "demo-"
 _DESCRIPTION_WIDTH = 98
 _MAX_LISTED = 5

@@ -13,9 +13,9 @@ from typing import TYPE_CHECKING, Any
 from splitbrain._runtime import shell
 from splitbrain.report.assumptions import assumed_section_lines
 from splitbrain.report.explanation import explain
+from splitbrain.report.many_runs import VERDICT_LABELS as VERDICT_LABELS
 from splitbrain.report.metrics import metric_lines
 from splitbrain.report.number_format import count
-from splitbrain.report.run_brief import VERDICT_LABELS as VERDICT_LABELS
 from splitbrain.report.run_brief import after_heading, description_lines, heading_lines, plot_lines
 from splitbrain.report.run_brief import replay_command as replay_command
 from splitbrain.report.run_brief import scenario_heading as scenario_heading

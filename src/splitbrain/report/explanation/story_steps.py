@@ -36,10 +36,10 @@ def with_gists(
 ) -> tuple[Step, ...]:
     """Give each of an explanation's steps its gist, or mark it as an aside."""
     if departure is not None and departure.is_cause:
-        told = _around_cause(steps, writer, candidates, departure)
+        shown = _around_cause(steps, writer, candidates, departure)
     else:
-        told = _as_evidence(steps, writer, candidates, chain, departure)
-    by_event = {step.event: step for step in told}
+        shown = _as_evidence(steps, writer, candidates, chain, departure)
+    by_event = {step.event: step for step in shown}
     return tuple(by_event.get(step.event) or replace(step, is_aside=True) for step in steps)
 
 
