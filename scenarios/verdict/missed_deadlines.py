@@ -81,6 +81,12 @@ class Deadline:
         """Its time bound, or 0 if the check has none of its own."""
         return 0 if self.spec is None else self.spec.parameters.get("bound_us") or 0
 
+    @property
+    def names(self) -> set[str]:
+        """All that it may be recorded as. The result's name omits a run's only detector."""
+        detector = self.spec and self.spec.parameters.get("detector")
+        return {self.check, self.name, str(CheckName(self.check, detector or None))}
+
     def __str__(self) -> str:
         bound = f"the bound of {format_duration(self.bound_us)}"
         return f"{bound if self.bound_us else 'the deadline'} for {self.name}"
@@ -120,7 +126,7 @@ def _spec_of(scenario: Scenario, name: str) -> CheckSpec | None:
 
 def _is_ours(scenario: Scenario, deadline: Deadline) -> bool:
     fitting = fitting_of(scenario)
-    if fitting is not None and {deadline.check, deadline.name} & {*fitting.own_checks}:
+    if fitting is not None and deadline.names & {*fitting.own_checks}:
         return False
     if fitting is not None and fitting.defaults:
         return True

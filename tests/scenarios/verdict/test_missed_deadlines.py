@@ -100,6 +100,12 @@ def test_bound_that_the_user_wrote_for_one_detector_leaves_the_others_ours():
     assert [name for name in checks if checks[name] == "violated"] == ["timely-detection[fixed]"]
 
 
+def test_bound_that_the_user_wrote_for_the_only_detector_stays_theirs():
+    overrides = ["parameters.detectors={fixed: {}}", "nodes=5", "checks.0.bound=1s"]
+    checks = dict(run(load_scenario("fuzz-gossip-heartbeat", overrides)).checks)
+    assert checks["eventually-perfect"] == "violated"
+
+
 def test_longer_duration_that_a_report_names_gives_the_verdict_that_it_says():
     faults = [{"at": "100s", "clock_step": "n1", "by": "5m"}, {"at": "120s", "crash": "n3"}]
     scenario = {"protocol": "phi-accrual", "nodes": 3, "faults": faults, "checks": "auto"}
