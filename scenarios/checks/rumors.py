@@ -51,7 +51,9 @@ def check_delivery(run: RunResult, p: Parameters) -> Result | dict[str, Result]:
         if _died_with_its_holders(run, informed, p["bound_us"], downs, stable_us):
             continue
         published_us, source = min(informed, key=lambda arrival: arrival[0])
-        is_orphan = any(crash_us >= published_us for crash_us, _ in downs.get(source, ()))
+        # A source that crashes only after a whole bound without a fault has had its time.
+        due_us = _calm_from_us(run, published_us, p["bound_us"]) + p["bound_us"]
+        is_orphan = any(published_us <= crash_us < due_us for crash_us, _ in downs.get(source, ()))
         if is_orphan and p.get("may_lose") == SOURCE_DOWN:
             continue
         result = gossip.check_eventual_delivery(

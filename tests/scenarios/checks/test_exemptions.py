@@ -7,6 +7,7 @@ is a correct protocol that needs the exemption.
 import pytest
 
 import splitbrain as sb
+from splitbrain.protocols.dissemination.rumor import RumorMongering
 from splitbrain.report.run_summary import report
 from splitbrain.search.campaign.tally import Tally, evidence_fields
 
@@ -67,6 +68,31 @@ def test_rumor_that_was_acknowledged_and_discarded_is_a_violation(earlier):
 )
 def test_crash_that_left_the_source_time_does_not_excuse_a_discarded_rumor(crash):
     assert publish_news("DiscardsNews", [crash]).verdict == "violated"
+
+
+class KeepsNews(RumorMongering):
+    """The node n2 learns rumors, but tells nobody."""
+
+    def contact_partners(self, ctx, count):
+        if self.me != "n2":
+            super().contact_partners(ctx, count)
+
+
+@pytest.mark.parametrize(("at", "verdict"), [("4s", "ok"), ("10s", "violated")])
+def test_may_lose_excuses_a_rumor_only_if_its_source_crashes_within_the_bound(at, verdict):
+    scenario = {
+        "protocol": KeepsNews,
+        "parameters": {"k": None, "period": "200ms", "mode": "push"},
+        "nodes": 3,
+        "workload": [
+            {"at": "0s", "node": "n1", "invoke": "Publish", "with": {"rumor": "first"}},
+            {"at": "3s", "node": "n2", "invoke": "Publish", "with": {"rumor": "news"}},
+        ],
+        "faults": [{"at": at, "for": "1s", "crash": "n2"}],
+        "checks": [{"delivered-to-all": {"bound": "6s", "may_lose": "source-down"}}],
+        "duration": "20s",
+    }
+    assert sb.run(scenario, seed=1, trace=False).verdict == verdict
 
 
 def test_discarded_rumor_is_inconclusive_until_its_deadline():
