@@ -119,13 +119,21 @@ def test_cases(simulate):
 
 def test_one_case(simulate):
     simulate("fuzz-2pc", seeds=SEEDS)
+
+@pytest.mark.splitbrain(scenario="fuzz-2pc", seeds=[1, 132])
+def test_pass_of_other_checks(simulate, splitbrain_seed):
+    simulate("gossip" if splitbrain_seed == 1 else None)
 """
 
 
 @pytest.mark.parametrize(
     ("seeds", "outcomes"),
-    [([1, 132, 186], "2 passed, 2 skipped"), ([132, 186], "2 failed, 1 skipped")],
+    [
+        ([1, 132, 186], "1 failed, 3 passed, 2 skipped"),
+        ([132, 186], "3 failed, 1 passed, 1 skipped"),
+    ],
 )
 def test_harsh_environment_is_excused_only_beside_a_conclusive_seed(tmp_path, seeds, outcomes):
     (tmp_path / "test_user.py").write_text(HARSH_ENVIRONMENTS.replace("SEEDS", str(seeds)))
-    assert outcomes in run_pytest(tmp_path).stdout
+    printed = run_pytest(tmp_path).stdout
+    assert outcomes in printed and "::test_pass_of_other_checks" in printed

@@ -215,7 +215,9 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
         **changes: object,
     ) -> RunResult:
         from splitbrain.scenarios.auto.easy_cases import is_fault_free
+        from splitbrain.search.campaign.decided_checks import DecidedChecks
         from splitbrain.search.campaign.tally import (
+            decision_fields,
             is_fault_free_seed,
             is_vacuous,
             tolerated_vacuous_runs,
@@ -240,6 +242,7 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
             runs.only_seed = splitbrain_seed
 
         harsh: list[RunResult] = []  # the runs whose environment left too little to check
+        decided = DecidedChecks()
 
         def run_seed(number: int) -> RunResult:
             __tracebackhide__ = True
@@ -252,6 +255,7 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
                 return result
             vacuous_seeds = request.config.stash[_VACUOUS]
             vacuous_seeds.add(request.node, result)
+            decided.add(decision_fields(result))
             # A vacuous run had too little activity for a verdict. It is excused if its seed is
             # meant to have no faults while others have some, or if few runs are vacuous.
             if seed is None and is_vacuous(result):
@@ -275,9 +279,11 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
 
         first = run_seed(seeds[0])
         if must_pass:
-            passes = [first.passed, *(run_seed(other).passed for other in seeds[1:])]
-            if harsh and not any(passes):
-                runs.require_pass(harsh[0])
+            for other in seeds[1:]:
+                run_seed(other)
+            for run in harsh:
+                if not decided.excuses(decision_fields(run)):
+                    runs.require_pass(run)
         return first
 
     return _accepting_former_keywords(simulate)

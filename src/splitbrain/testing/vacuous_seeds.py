@@ -63,7 +63,6 @@ class _Case(NamedTuple):
     rows: list[Row]
     notes: list[str]
     has_failed: bool
-    has_passed: bool
     is_harsh: bool
 
 
@@ -86,9 +85,9 @@ class VacuousSeeds:
     def add(self, item: pytest.Item, run: RunResult) -> None:
         """Record which rules a run tested, and which invariants."""
         from splitbrain.search.campaign.invariant_trials import InvariantTrials
-        from splitbrain.search.campaign.tally import rule_fields
+        from splitbrain.search.campaign.tally import decision_fields
 
-        self._rows_by_case[item.nodeid].append(rule_fields(run))
+        self._rows_by_case[item.nodeid].append(decision_fields(run))
         first_case = self._cases_of_test(item)[0]
         self._trials_by_test.setdefault(first_case, InvariantTrials()).add_run(run)
 
@@ -185,23 +184,16 @@ class VacuousSeeds:
         if summary := getattr(report, _ROWS, None):
             reported = self._reported_by_test[summary["test"]]
             reported.append(
-                _Case(
-                    summary["rows"],
-                    summary["notes"],
-                    report.failed,
-                    report.passed,
-                    summary["is_harsh"],
-                )
+                _Case(summary["rows"], summary["notes"], report.failed, summary["is_harsh"])
             )
             if len(reported) == summary["cases"] and not report.failed:
                 rows = [row for case in reported for row in case.rows]
                 _require_coverage(report, rows)
-                is_untested = not any(case.has_passed or case.has_failed for case in reported)
-                if is_untested and any(case.is_harsh for case in reported):
-                    report.outcome = "failed"
-                    report.longrepr = "the test's seeds as a whole: unknown: none was conclusive"
                 # Under pytest-xdist, only the controller knows whether every case has passed.
                 has_failed = any(case.has_failed for case in reported)
+                harsh = [case.rows[-1] for case in reported if case.is_harsh]
+                if harsh and not has_failed:
+                    _require_decisions(report, harsh, rows)
                 _add_remarks(report, MethodCoverage(rows).notes(has_failed=has_failed))
                 if report.outcome != "failed" and not has_failed:
                     _add_remarks(report, [note for case in reported for note in case.notes])
@@ -218,6 +210,17 @@ def _require_coverage(report: pytest.TestReport, rows: list[Row]) -> None:
         report.outcome = "failed"
         report.longrepr = f"the test's seeds as a whole: unknown: {problem}"
     _add_remarks(report, properties.notes())
+
+
+def _require_decisions(report: pytest.TestReport, harsh: list[Row], rows: list[Row]) -> None:
+    from splitbrain.search.campaign.decided_checks import DecidedChecks
+
+    if not all(map(DecidedChecks(rows).excuses, harsh)):
+        report.outcome = "failed"
+        report.longrepr = (
+            "the test's seeds as a whole: unknown: no other seed was conclusive "
+            "where an environment left too little to check"
+        )
 
 
 def _add_remarks(report: pytest.TestReport, notes: list[str]) -> None:
