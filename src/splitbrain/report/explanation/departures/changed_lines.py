@@ -6,14 +6,12 @@ method has it too, or it only passes the arguments on to ``super()``.
 
 from __future__ import annotations
 
-import inspect
 import sys
 from collections import defaultdict
 from collections.abc import Callable, Collection
 from types import CodeType, FrameType
 from typing import Any, NamedTuple
 
-from splitbrain._compat.inspection import function_of
 from splitbrain.protocols.step import CancelTimer, SetTimer, dispatch
 from splitbrain.report.explanation.departures.overrides import Method
 from splitbrain.report.explanation.departures.shadow import (
@@ -25,6 +23,7 @@ from splitbrain.report.explanation.departures.shadow import (
 from splitbrain.report.explanation.departures.statements import (
     Statement,
     definition_of,
+    inherited_statements,
     statements_by_line,
 )
 
@@ -66,9 +65,7 @@ def changed_statement(step: RecordedStep, override: Method, expected: Behaviour)
         for index, line in enumerate(tracer.lines)
         if line.override == override and line.number in statements[line.method]
     }
-    original = function_of(inspect.getattr_static(step.subclass.base, override.name, None))
-    bundled = statements_by_line(original) if original else {}
-    copied = {one.normalized for one in bundled.values()}
+    copied = inherited_statements(step.subclass.base, override.name)
     changed = {index: one for index, one in ran.items() if one.normalized not in copied}
 
     unexpected = tracer.unexpected_lines(expected)

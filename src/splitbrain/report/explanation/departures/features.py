@@ -22,7 +22,10 @@ from splitbrain._runtime.error_attribution import is_user_code
 from splitbrain._runtime.introspection.none_analysis import is_bundled
 from splitbrain.protocols.spec import spec_of
 from splitbrain.report.explanation.departures.overrides import Method, Subclass
-from splitbrain.report.explanation.departures.statements import statements_by_line
+from splitbrain.report.explanation.departures.statements import (
+    inherited_statements,
+    statements_by_line,
+)
 
 _MAX_STATEMENTS_OF_EDIT = 11  # the largest edit among the bugs of `benchmarks.changes`
 _OUTPUTS = frozenset({"send", "reply", "observe"})
@@ -128,8 +131,6 @@ def _count_statements(function: FunctionType) -> int:
 
 
 def _count_changed(method: Method, base: type) -> int:
-    original = function_of(inspect.getattr_static(base, method.name, None))
-    inherited = statements_by_line(original).values() if original else ()
-    copied = {one.normalized for one in inherited}
+    copied = inherited_statements(base, method.name)
     own = statements_by_line(method.function).values()
     return len({one.line for one in own if one.normalized not in copied})

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import ast
+import inspect
 import re
 from collections.abc import Iterator
 from types import FunctionType
 from typing import NamedTuple
 
+from splitbrain._compat.inspection import function_of
 from splitbrain._runtime.error_attribution import SourceLine
 from splitbrain._runtime.loaded_sources import source_lines
 
@@ -38,6 +40,12 @@ def definition_of(function: FunctionType) -> Statement:
     node = _parse(function)
     number = function.__code__.co_firstlineno if node is None else node.lineno
     return Statement(SourceLine.of(function, number), "")
+
+
+def inherited_statements(base: type, name: str) -> set[str]:
+    """Return the normalized statements of a method of ``base``, which an override may copy."""
+    original = function_of(inspect.getattr_static(base, name, None))
+    return {one.normalized for one in statements_by_line(original).values()} if original else set()
 
 
 def statements_by_line(function: FunctionType) -> dict[int, Statement]:
