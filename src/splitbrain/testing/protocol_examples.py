@@ -16,7 +16,7 @@ from splitbrain.scenarios.model import AUTO, has_auto
 from splitbrain.scenarios.process.node_kinds import parse_kinds
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.reading.overrides import with_overrides
-from splitbrain.scenarios.releases import CURRENT, KEY, parse_release
+from splitbrain.scenarios.releases import release_in
 from splitbrain.sim.faults.plan import serialize_plan
 from splitbrain.sim.testing.arguments import has_strategy
 from splitbrain.sim.testing.fault_strategies import max_time_of_strategy, plans_of_release
@@ -86,10 +86,8 @@ class ProtocolExamples:
             assumed = auto.with_assumed_link(raw) if has_default_link else raw
             return auto.add_to(assumed, seed, draw)
         except ScenarioError:  # the test may complete the scenario; if not, `check` reports this
-            release = CURRENT
-            with suppress(FieldError):  # if the key is missing or invalid
-                release = parse_release(raw.get(KEY))
-            plans = plans_of_release(release, _node_ids(raw["protocol"], raw["nodes"]), until_us)
+            nodes = _node_ids(raw["protocol"], raw["nodes"])
+            plans = plans_of_release(release_in(raw), nodes, until_us)
             return {**raw, "faults": [*raw["faults"], *serialize_plan(draw(plans))]}
 
     def _require_time(self, duration: str) -> None:
