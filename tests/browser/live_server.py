@@ -11,7 +11,7 @@ from splitbrain.classroom.live.shared_session import Room
 
 def serving(room: Room) -> Iterator[Server]:
     made = Server(room)
-    Thread(target=made.serve_forever, daemon=True).start()
+    Thread(target=made.serve_forever, args=(0.01,), daemon=True).start()
     yield made
     room.close()
     made.shutdown()

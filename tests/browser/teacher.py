@@ -57,12 +57,14 @@ class Teacher:
 
 
 @contextmanager
-def playing(browser, name, changes=None, **options):
+def playing(browser, name, changes=None, script=None, **options):
     playground = PLAYGROUNDS[name]
     for server in serving(Room(Session(playground.scenario(changes)), playground=playground)):
         page = browser.new_page(
             viewport={"width": 1366, "height": 768}, reduced_motion="reduce", **options
         )
+        if script is not None:
+            page.add_init_script(script)
         errors = []
         page.on("pageerror", lambda error, errors=errors: errors.append(error))
         page.goto(server.url(server.teacher))

@@ -16,6 +16,12 @@ from tests.browser.teacher import playing, skip_to
 pytestmark = pytest.mark.slow
 
 HAS_STARTED = "splitbrain.playing() || splitbrain.now > 0"
+# Playback follows these two clocks, and even at full speed it takes seconds to reach a stop.
+FAST_CLOCK = """{
+    const [now, request] = [performance.now.bind(performance), requestAnimationFrame];
+    performance.now = () => 10 * now();
+    window.requestAnimationFrame = (draw) => request((at) => draw(10 * at));
+}"""
 
 
 def remove(teacher, label):
@@ -42,7 +48,7 @@ def next_stop(teacher):
 @pytest.mark.parametrize("name", PLAYGROUNDS)
 def test_each_removed_rule_stops_at_its_forbidden_step_and_then_at_the_violation(browser, name):
     us = round(40 * PLAYGROUNDS[name].speed * 1e6)
-    with playing(browser, name) as teacher:
+    with playing(browser, name, script=FAST_CLOCK) as teacher:
         for rule in rules_of(name):
             remove(teacher, rule.label)
             step = teacher.server.room.state()["forbidden_step"]

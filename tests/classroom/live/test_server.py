@@ -50,7 +50,7 @@ def serving(folder: Path) -> Iterator[Server]:
     session = Session(from_value(RAFT))
     room = Room(session, SessionStore(folder).write)
     made = Server(room)
-    thread = Thread(target=made.serve_forever, daemon=True)
+    thread = Thread(target=made.serve_forever, args=(0.01,), daemon=True)
     thread.start()
     yield made
     room.close()
@@ -485,7 +485,7 @@ def test_dual_stack_server_accepts_ipv4_hosts(unchanged: Server) -> None:
         server = Server(unchanged.room, "::")
     except OSError:
         pytest.skip("this machine has no IPv6")
-    Thread(target=server.serve_forever, daemon=True).start()
+    Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
     try:
         connection = HTTPConnection("127.0.0.2", server.server_address[1], timeout=20)
         connection.request("GET", f"/scenario?token={server.follower}")
