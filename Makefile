@@ -140,9 +140,10 @@ bench-compare: .venv/.ready ## compare the working tree's speed with BASE=commit
 bench-peers: .venv-peers/.ready ## compare with happysim, simloop and SimPy; needs Python 3.13
 	@.venv-peers/bin/python -m benchmarks.peers $(ARGS)
 
+# Three at a time, because those with real clusters mostly wait.
 bench-smoke: .venv/.ready ## run each benchmark once, briefly
 	$(BIN)/python -c 'from benchmarks.__main__ import modules; print(*modules())' | \
-	  xargs -n 4 -P 2 $(BIN)/python -m benchmarks --smoke
+	  xargs -n 2 -P 3 $(BIN)/python -m benchmarks --smoke
 
 docs: .venv/.docs ## build the documentation into docs/_build
 	$(BIN)/sphinx-build -q -W --keep-going docs docs/_build

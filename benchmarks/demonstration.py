@@ -4,8 +4,9 @@
 resumes a leader every 20 s, and then writes and reads at every node that thinks it leads. A client
 loads each update, as the presenter's page does. No browser runs.
 
-CPU time is measured over the first and the last two minutes, and then for 20 s with 100 students.
-The delay lasts from a SIGSTOP or SIGCONT until the presenter's client has loaded its event.
+CPU time is measured over the first and the last two minutes, and then for up to 20 s with 100
+students. The delay lasts from a SIGSTOP or SIGCONT until the presenter's client has loaded its
+event.
 """
 
 from __future__ import annotations
@@ -151,11 +152,11 @@ class Lecture:
             Measurement(f"{when}: an update", update / 1000, "kB"),
         ]
 
-    def students(self, count: int) -> list[Measurement]:
+    def students(self, count: int, seconds: float) -> list[Measurement]:
         pages = [Page(self.served, self.served.to_look) for _ in range(count)]
         eventually(lambda: all(page.loads for page in pages), 120)
         when, began = f"{count} students", time.monotonic()
-        self.wait(ACTION_S)
+        self.wait(seconds)
         rows = self.cpu(when, began, ended := time.monotonic())
         loads = sum(began <= at <= ended for page in pages for at, _, _ in page.loads)
         rows.append(
@@ -190,7 +191,7 @@ def measure(seconds: float, students: int = STUDENTS) -> list[Measurement]:
             rows += lecture.cpu("start", began, began + window_s)
             rows += [*lecture.delays("end"), *lecture.sizes("end")]
             rows += lecture.cpu("end", ended - window_s, ended)
-            rows += lecture.students(students)
+            rows += lecture.students(students, min(ACTION_S, seconds / 4))
         (saved,) = (Path(name) / "runs").iterdir()
         return [*rows, *_history(saved)]
 
