@@ -85,7 +85,8 @@ class Deadline:
     def names(self) -> set[str]:
         """All that it may be recorded as. The result's name omits a run's only detector."""
         detector = self.spec and self.spec.parameters.get("detector")
-        return {self.check, self.name, str(CheckName(self.check, detector or None))}
+        subject = CheckName.parse(self.name).subject or detector or None
+        return {self.check, str(CheckName(self.check, subject))}
 
     def __str__(self) -> str:
         bound = f"the bound of {format_duration(self.bound_us)}"
