@@ -78,7 +78,7 @@ def _see_delivery(run: RunResult, parameters: Parameters) -> Result | dict[str, 
                 "learned it; publish it at a node that stays up"
             )
             return Evidence().lacks(gossip.DELIVERY, why)
-    results = check_delivery(run, {"bound_us": run.end_us + 1})  # no deadline comes
+    results = check_delivery(run, {**parameters, "bound_us": run.end_us + 1})  # no deadline comes
     if isinstance(results, dict):
         return {rumor: _without_deadline(result) for rumor, result in results.items()}
     return _without_deadline(results)
