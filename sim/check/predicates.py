@@ -120,7 +120,7 @@ def _fix_for_meaningless(answer: object) -> str | None:
     ):
         return "return a message instead, or use assert"
     if isinstance(answer, Evidence | Result):
-        return "that is for a check function, which judges a whole run"
+        return "that is for a check function, which checks a whole run"
     return "call it, by adding ()" if callable(answer) else None
 
 

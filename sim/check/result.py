@@ -14,6 +14,8 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, fields
 from typing import TYPE_CHECKING, Any, ClassVar, Literal, NamedTuple, NoReturn, TypeAlias
 
+from splitbrain._compat.pickles import restore_result
+
 if TYPE_CHECKING:
     from splitbrain._runtime.remarks import Remark
     from splitbrain.sim.history.operations import Operation
@@ -318,20 +320,8 @@ Result: TypeAlias = Ok | Violated | Unknown
 """The verdict of a check or a run. Only `Ok` is a pass. It equals its name, such as ``"ok"``."""
 
 
-def _unpickle(result: Any, state: list[Any]) -> None:
-    """Restore a result. Earlier releases pickled the positional fields, and then ``skipped``."""
-    if isinstance(state[0], str):  # that old form begins with `why`
-        count = len(result.__match_args__)
-        skipped = state[count] if len(state) > count else ()
-        result.__init__(*state[:count], skipped=skipped)
-    else:
-        defaults = [added.default for added in fields(result)[len(state) :]]
-        for declared, value in zip(fields(result), [*state, *defaults], strict=True):
-            object.__setattr__(result, declared.name, value)
-
-
 for _cls in (Ok, Violated, Unknown):
-    _cls.__setstate__ = _unpickle  # type: ignore[union-attr]
+    _cls.__setstate__ = restore_result  # type: ignore[union-attr]
 # Earlier releases pickled fewer fields, so the others need their defaults.
 Counterexample.__setstate__ = lambda self, state: self.__init__(*state)  # type: ignore[attr-defined]
 

@@ -21,6 +21,18 @@ def with_added_fields(fields: tuple[Field[Any], ...], state: list[Any]) -> list[
     return [stored.get(field.name, field.default) for field in fields]
 
 
+def restore_result(result: Any, state: list[Any]) -> None:
+    """Restore a check's result. Early releases pickled the positional fields, then ``skipped``."""
+    if isinstance(state[0], str):  # that old form begins with `why`
+        count = len(result.__match_args__)
+        skipped = state[count] if len(state) > count else ()
+        result.__init__(*state[:count], skipped=skipped)
+    else:
+        defaults = [added.default for added in fields(result)[len(state) :]]
+        for declared, value in zip(fields(result), [*state, *defaults], strict=True):
+            object.__setattr__(result, declared.name, value)
+
+
 def completes_old_pickles(**former: object) -> Callable[[T], T]:
     """Decorate a dataclass with slots, to which fields with plain defaults have been appended.
 
