@@ -1,40 +1,40 @@
-"""A call costs the same at every depth below a function that reserves the frame stack."""
+"""A run costs the same however deep the stack of its caller is."""
 
+import sys
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from splitbrain._runtime.frame_stack import reserves_frame_stack
+import splitbrain as sb
+from splitbrain.scenarios.runner import run_scenario
 
-resource = pytest.importorskip("resource")
-pytestmark = pytest.mark.moderate
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(sys.platform != "linux", reason="only Linux counts a thread's page faults"),
+]
 
-CALLS = 500
+
+def page_faults():
+    import resource
+
+    return resource.getrusage(resource.RUSAGE_THREAD).ru_minflt
 
 
-def page_faults_of_calls(depth):
+def page_faults_per_message(scenario, depth):
     if depth:
-        return page_faults_of_calls(depth - 1)
-
-    def handler():
-        pass
-
-    def loop():
-        for _ in range(CALLS):
-            handler()
-
-    before = resource.getrusage(resource.RUSAGE_SELF).ru_minflt
-    loop()
-    return resource.getrusage(resource.RUSAGE_SELF).ru_minflt - before
+        return page_faults_per_message(scenario, depth - 1)
+    before = page_faults()
+    run = run_scenario(scenario, 1, trace=False)
+    return (page_faults() - before) / run.cluster.delivered
 
 
-@reserves_frame_stack
-def page_faults_by_depth():
-    return [page_faults_of_calls(depth) for depth in range(400)]
-
-
-def test_no_depth_makes_each_call_map_new_memory():
+def test_no_depth_makes_each_handler_map_new_memory():
+    keys = {"protocol": "gossip", "nodes": 5, "parameters": {"k": None}, "duration": "100s"}
+    publish = {"at": "0s", "node": "n1", "invoke": "Publish", "with": {"rumor": "news"}}
+    scenario = sb.load({**keys, "workload": [publish]})
+    run_scenario(scenario, 1, trace=False)  # imports what a run needs
     # tests/conftest.py has reserved the stack of this thread, so we need another.
     with ThreadPoolExecutor(1) as thread:
-        faults = thread.submit(page_faults_by_depth).result()
-    assert max(faults) < CALLS / 2
+        depths = range(0, 200, 5)  # more than a chunk
+        faults = thread.map(page_faults_per_message, [scenario] * len(depths), depths)
+        assert max(faults) < 0.75

@@ -121,7 +121,9 @@ def result_of(name, defect):
     """Try a row's scenarios in order, until one does not pass."""
     is_crude = defect.kind in CALL_DEFECTS or defect in STOPS
     held = held_in_files = 0
-    for scenario in row_of(name).scenarios:
+    row = row_of(name)
+    start = row.starts.get(str(defect))
+    for scenario in sorted(row.scenarios, key=lambda one: one.name != start):
         if is_crude and held_in_files and scenario.is_bundled and name in CORE_ROWS:
             break  # `checks: auto` must catch it, since that is all that many users run
         verdicts = Counter()
@@ -133,7 +135,7 @@ def result_of(name, defect):
             try:
                 result = run(name, scenario.name, seed, aimed)
             except AttributeError as error:  # a predicate may find a field that was never set
-                class_name = path_of(row_of(name).protocol, aimed).partition(":")[2]
+                class_name = path_of(row.protocol, aimed).partition(":")[2]
                 assert class_name in "".join(getattr(error, "__notes__", ())), error
                 return Result("caught", f"an error that names it, {scenario.name} {seed}")
             if result.verdict == "violated":

@@ -24,6 +24,8 @@ class Row(NamedTuple):
 
     protocol: str
     scenarios: tuple[Scenario, ...]
+    starts: dict[str, str] = {}  # noqa: RUF012
+    """For a defect that the first scenarios are known to miss, the one to try before them."""
 
     @property
     def protocol_path(self):
@@ -108,6 +110,7 @@ _RAFT = (
     )._replace(seeds=range(1, 6)),
     search("raft", 20),
 )
+_RAFT_STARTS = {"skip QuorumDue": "fuzz-raft", "skip HeartbeatDue": "ChangeMembership"}
 
 CORE_ROWS = {
     "heartbeat": Row("heartbeat", (*first_files(*_SLOW), search("heartbeat", 5))),
@@ -119,7 +122,7 @@ CORE_ROWS = {
         ),
     ),
     "gossip": Row("rumor", (*first_files(*_SLOW), search("rumor", 20))),
-    "raft": Row("raft", _RAFT),
+    "raft": Row("raft", _RAFT, _RAFT_STARTS),
     "two-phase-commit": Row(
         "two-phase-commit",
         (*first_files(*_fast("n2", "n3")), search("two-phase-commit", 10)),

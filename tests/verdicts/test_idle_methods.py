@@ -17,6 +17,7 @@ from splitbrain.report.run_brief import brief_report
 from splitbrain.scenarios.process import user_methods
 from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS
 from splitbrain.scenarios.runner import run_scenario
+from tests.caches import share_hypothesis_constants
 
 pytest_plugins = ["pytester"]
 pytestmark = pytest.mark.moderate
@@ -272,6 +273,7 @@ def test_reached():
 @pytest.mark.slow
 def test_pytest_passes_and_prints_the_note_once_for_each_test(pytester):
     pytester.makepyfile(test_mine=TESTS)
+    share_hypothesis_constants(pytester.path)
     result = pytester.runpytest_subprocess("-W", "error::UserWarning")
     result.assert_outcomes(passed=4)
     noted = [line.split(": ")[1] for line in result.outlines if "Mine.step_down" in line]

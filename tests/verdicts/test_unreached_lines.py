@@ -12,6 +12,7 @@ from splitbrain._runtime.method_coverage import MethodCoverage
 from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.scenarios.process import user_methods
 from splitbrain.scenarios.runner import run_scenario
+from tests.caches import share_hypothesis_constants
 
 pytest_plugins = ["pytester"]
 pytestmark = pytest.mark.moderate
@@ -212,6 +213,7 @@ def test_marked(simulate):
 @pytest.mark.slow
 def test_pytest_passes_and_names_the_lines_of_a_class_in_the_test_file(pytester):
     pytester.makepyfile(test_mine=TESTS)
+    share_hypothesis_constants(pytester.path)
     result = pytester.runpytest_subprocess("-W", "error")
     result.assert_outcomes(passed=3)
     expected = note("lines 8-9", "them", "test_mine.py")

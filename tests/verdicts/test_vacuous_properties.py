@@ -14,6 +14,7 @@ from splitbrain.report.run_brief import brief_report
 from splitbrain.search.campaign.tally import Tally, evidence_fields
 from splitbrain.sim.check import impossible_comparisons
 from splitbrain.testing import assertions
+from tests.caches import share_hypothesis_constants
 
 pytest_plugins = ["pytester"]
 needs_fork = pytest.mark.skipif(not hasattr(os, "fork"), reason="trials need fork")
@@ -173,6 +174,7 @@ def test_marked(simulate):
 @pytest.mark.slow
 def test_pytest_fails_a_vacuous_test_and_notes_the_rest(pytester):
     pytester.makepyfile(test_mine=TESTS)
+    share_hypothesis_constants(pytester.path)
     result = pytester.runpytest_subprocess("-W", "error::UserWarning")
     result.assert_outcomes(passed=12, failed=2)
     result.stdout.fnmatch_lines_random(
@@ -210,6 +212,7 @@ def test_failing(simulate):
 def test_seeds_that_xdist_shares_out_get_the_note_if_all_pass(pytester):
     pytest.importorskip("xdist")
     pytester.makepyfile(test_mine=SHARED_TESTS)
+    share_hypothesis_constants(pytester.path)
     result = pytester.runpytest_subprocess("-n", "2")
     result.assert_outcomes(passed=19, failed=1)
     result.stdout.fnmatch_lines(["splitbrain: *test_passing: *this invariant never failed*"])

@@ -43,6 +43,16 @@ SEEDS = {  # of Raft: where seed 1 does not catch it, the first that does
     ("entries-overtake-disk", "hunt-hung-disk"): 2,
     ("never-trusts-again", "hunt-detectors"): 3,
 }
+# How many of a search's 50 seeds are known to miss a bug. If it is then missed, remove its entry.
+MISSES = {
+    ("relays-ghosts", "fuzz-gossip-heartbeat"): 49,
+    ("fixed-ballot-periods", "hunt-paxos-commit"): 14,
+    ("trusts-its-clock", "hunt-quorums"): 40,
+    ("hides-its-decision", "hunt-three-phase"): 43,
+    ("aborts-committable", "hunt-three-phase"): 35,
+    ("keeps-only-its-own-votes", "hunt-multi-paxos"): 17,
+    ("believes-one-accuser", "hunt-slow-members"): 23,
+}
 HUNTS = groups()["hunts"]
 
 
@@ -64,9 +74,10 @@ def test_seeded_bug_is_caught_where_the_correct_protocol_passes(
     scenario = scenario_with_bug(mistake, name)
     seed = SEEDS.get((mistake.name, name), 1)
     if mistake.protocol != "raft" or scenario.nemesis == "auto":
-        count, _ = search(scenario, seed, 50)
+        misses = MISSES.get((mistake.name, name), 0)
+        count, _ = search(scenario, seed + misses, 50 - misses)
         assert count is not None
-        seed += count - 1
+        seed += misses + count - 1
     else:
         assert caught(scenario, seed)
     assert right_passes(name, seed)
