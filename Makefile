@@ -23,7 +23,7 @@ TESTS := $(BIN)/python -m pytest -q
 # there are. Those marked `realtime` run alone.
 REALTIME := tests/grpc_demo tests/grpc_runner
 EXTERNAL := tests/browser $(REALTIME)
-# Tests that exercise each dependency: first those of the core, then those of each extra.
+# Tests that exercise each dependency: first the required ones, then those of each extra.
 DEPENDENCY_TESTS := tests/sim/test_engine_conformance.py tests/sim/topology tests/scenarios/reading \
   tests/cli/test_command_group.py tests/cli/test_run.py tests/cli/test_progress.py \
   tests/views/plots/test_registry.py tests/search/campaign/test_campaign.py tests/grpc_demo/disk \
@@ -48,7 +48,7 @@ SUM_UP = case "$$failed,$$?" in \
 help: ## show this list
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
 
-# The demo needs only the core, so the user can read it while the extras are installed.
+# The demo needs no extras, so the user can read it while they are installed.
 demo: .venv/.core ## run the five core protocols, each under a partition and a crash
 	@PYTHONPATH=src $(BIN)/python -m examples.demo
 	@$(MAKE) --no-print-directory --silent .venv/.demo
@@ -181,7 +181,7 @@ LIST_CORE_DEPENDENCIES := import tomllib; \
 
 .venv/.core: pyproject.toml constraints.txt | $(BIN)/python
 	$(SAY_IF_UNPINNED)
-	@echo "Installing the core's dependencies into .venv"
+	@echo "Installing the required dependencies into .venv"
 	@$(BIN)/python -c '$(LIST_CORE_DEPENDENCIES)' >.venv/core-requirements.txt
 	@$(PIP) -r .venv/core-requirements.txt
 	@touch $@
