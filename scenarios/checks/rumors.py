@@ -47,6 +47,7 @@ def check_delivery(run: RunResult, p: Parameters) -> Result | dict[str, Result]:
     stable_us = stable_from(run)
     results: dict[str, Result] = {}
     arrivals = rumor_arrivals(run)
+    has_excused_orphan = False
     for rumor, informed in arrivals.items():
         if _died_with_its_holders(run, informed, p["bound_us"], downs, stable_us):
             continue
@@ -55,6 +56,7 @@ def check_delivery(run: RunResult, p: Parameters) -> Result | dict[str, Result]:
         due_us = _calm_from_us(run, published_us, p["bound_us"]) + p["bound_us"]
         is_orphan = any(published_us <= crash_us < due_us for crash_us, _ in downs.get(source, ()))
         if is_orphan and p.get("may_lose") == SOURCE_DOWN:
+            has_excused_orphan = True
             continue
         result = gossip.check_eventual_delivery(
             informed,
@@ -76,7 +78,12 @@ def check_delivery(run: RunResult, p: Parameters) -> Result | dict[str, Result]:
             results.setdefault(_rumor_of(publication), result)
     if not results:
         why = "no rumor was published, so there is no delivery to check"
-        if arrivals:
+        if has_excused_orphan:
+            why = (
+                f"a rumor's source crashed, so with `may_lose: {SOURCE_DOWN}` no delivery is due; "
+                "publish one at a node that stays up"
+            )
+        elif arrivals:
             why = (
                 "no node that stays up has learned a rumor, so no delivery is due; publish one at "
                 "such a node"

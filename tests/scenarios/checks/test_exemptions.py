@@ -93,6 +93,8 @@ def test_may_lose_excuses_a_rumor_only_if_its_source_crashes_within_the_bound(at
         "duration": "20s",
     }
     assert sb.run(scenario, seed=1, trace=False).verdict == verdict
+    alone = sb.run({**scenario, "workload": scenario["workload"][1:]}, seed=1, trace=False)
+    assert ("with `may_lose: source-down` no delivery" in alone.verdict.why) == (verdict == "ok")
 
 
 def test_discarded_rumor_is_inconclusive_until_its_deadline():
