@@ -120,7 +120,7 @@ def check_imports(tree: Path) -> None:
 
 
 def _release_of_base() -> str:
-    """Return the release whose examples both sides draw, since each release draws others."""
+    """Return the base commit's release, so that both sides can draw the same examples."""
     file = Path(os.environ["BENCH_BASE"], "src/splitbrain/_version.py")
     version: str = import_module("runpy").run_path(str(file))["__version__"]
     return ".".join(version.split(".")[:2])

@@ -398,8 +398,8 @@ def test_ghost_member_is_trusted_while_it_is_down_and_then_suspected_once_more()
 @pytest.mark.slow
 def test_monitor_that_trusts_a_ghost_is_not_said_to_be_down_itself():
     # n3 trusts the crashed n2 at 20.3 s, and n2 trusts the crashed n3 ten seconds later.
-    told = texts(sb.run("fuzz-gossip-heartbeat", 1, checks__0__bound="2s"))
-    assert "n2, n3 are trusted again, although they are still down" in told
+    lines = texts(sb.run("fuzz-gossip-heartbeat", 1, checks__0__bound="2s"))
+    assert "n2, n3 are trusted again, although they are still down" in lines
 
 
 def test_page_never_shows_two_counts_for_one_rumor():

@@ -25,7 +25,7 @@ def undecided_in(row: Row) -> frozenset[str]:
 
 
 class DecidedChecks:
-    """The checks that some run has decided, by the rows' ``verdict`` and their rules."""
+    """Collects the checks that were conclusive in at least one run."""
 
     def __init__(self, rows: Iterable[Row] = ()) -> None:
         self._checks = set(_UNREPORTED)
