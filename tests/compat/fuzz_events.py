@@ -27,17 +27,22 @@ class Unchanged(PushHeartbeat):
     """A user's subclass, whose checks have longer bounds since 1.1."""
 
 
+def has_nodes(state: Any) -> bool:
+    return bool(state.processes)
+
+
 class Search(NamedTuple):
     """A bundled scenario, and overrides as `splitbrain.load` takes them."""
 
     scenario: str
     overrides: dict[str, Any]
+    seeds: tuple[int, ...] = SEEDS
 
     def runs(self, release: str | None) -> list[sb.RunResult]:
         overrides = {**self.overrides, "release": release}
         with validating_values_late():
             scenario = load_with(self.scenario, dotted(overrides), prefers_portable=True)
-        return [sb.run(scenario, seed) for seed in SEEDS]
+        return [sb.run(scenario, seed) for seed in self.seeds]
 
 
 class OwnFile(NamedTuple):
@@ -143,7 +148,27 @@ SEARCHES_1_1 = {
     "examples of sparse calls": Examples(fuzzed_classes.Counter, _SPARSE_CALLS),
     "examples of a class": Examples(fuzzed_classes.Broadcaster, {}, _MANY_SEEDS),
 }
-SEARCHES_BY_RELEASE = {"1.0": SEARCHES, "1.1": SEARCHES_1_1}
+_ENVIRONMENTS = (1, 2, 4, 6)  # an aimed case, one node, two nodes, and the usual size
+_ADDED_CHECK = [{"always": {"that": "tests.compat.fuzz_events:has_nodes"}}]
+_LOSSY = {"nodes": 3, "link": {"loss": "1%"}, "checks": "auto"}
+_RECOVERS = [{"at": "2s", "crash": "n2"}, {"at": "4s", "recover": "n2"}]
+SEARCHES_1_2 = {
+    **{
+        name: search._replace(seeds=_ENVIRONMENTS)
+        for name, search in SEARCHES_1_1.items()
+        if name in _NAMES or name.startswith(("portable", "subclass", "auto"))
+    },
+    "store": Search("fuzz-store", {"protocol": textbook("raft:Server")}, _ENVIRONMENTS),
+    "added check": Search("fuzz-gossip", {"checks": _ADDED_CHECK}),
+    **{f"lossy {name}": OwnFile({"protocol": name, **_LOSSY}, (1,)) for name in _CORE},
+    "recovering detector": OwnFile(
+        {"protocol": textbook("phi_accrual:Detector"), "faults": _RECOVERS, "checks": "auto"}, (1,)
+    ),
+    "examples of gossip": Examples("fuzz-gossip", {}, _MANY_SEEDS),
+    "examples of a subclass": SEARCHES_1_1["examples of a subclass"],
+    "examples of a class": SEARCHES_1_1["examples of a class"],
+}
+SEARCHES_BY_RELEASE = {"1.0": SEARCHES, "1.1": SEARCHES_1_1, "1.2": SEARCHES_1_2}
 
 
 def digests(search: Search | OwnFile | Examples, release: str | None) -> list[str]:

@@ -31,10 +31,11 @@ RELEASES = (
 RELEASE_0_9 = "c9542188"
 RELEASE_1_0 = "321c06e9"
 RELEASE_1_1 = "4b54edea"
-ALL_RELEASES = (*RELEASES, RELEASE_0_9, RELEASE_1_0, RELEASE_1_1)
+RELEASE_1_2 = "0ecac83f"
+ALL_RELEASES = (*RELEASES, RELEASE_0_9, RELEASE_1_0, RELEASE_1_1, RELEASE_1_2)
 """Since 0.9, a release has its public surface, and only the kinds of data that were new in it."""
 VERSIONS = {commit: f"0.{minor}" for minor, commit in enumerate(RELEASES, 1)}
-VERSIONS |= {RELEASE_0_9: "0.9", RELEASE_1_0: "1.0", RELEASE_1_1: "1.1"}
+VERSIONS |= {RELEASE_0_9: "0.9", RELEASE_1_0: "1.0", RELEASE_1_1: "1.1", RELEASE_1_2: "1.2"}
 REDUCED = {
     "6e3e0986": "75ed3dd2",
     "53a1f651": "6e3e0986",
@@ -42,6 +43,7 @@ REDUCED = {
     RELEASE_0_9: "4e94e5e5",
     RELEASE_1_0: RELEASE_0_9,
     RELEASE_1_1: RELEASE_1_0,
+    RELEASE_1_2: RELEASE_1_1,
 }
 """The releases whose folder has only what differs from that of another release."""
 UNCHANGED = "unchanged.txt"

@@ -1,4 +1,4 @@
-"""Objects that release 1.1 pickled have the fields that were added since."""
+"""Objects that releases since 1.1 pickled have the fields that were added since."""
 
 from __future__ import annotations
 
@@ -13,19 +13,24 @@ import pytest
 
 import splitbrain as sb
 from tests.compat.fuzz_events import digests
-from tests.compat.support import HERE, RELEASE_1_1, read_json
+from tests.compat.support import HERE, RELEASE_1_1, RELEASE_1_2, read_json
 
 pytestmark = pytest.mark.moderate
 
-PICKLES = HERE / RELEASE_1_1 / "pickles"
-DIGESTS = read_json(PICKLES / "digests.json")
+RELEASES = (RELEASE_1_1, RELEASE_1_2)
+DIGESTS = {
+    f"{release}/pickles/{name}": recorded
+    for release in RELEASES
+    for name, recorded in read_json(HERE / release / "pickles" / "digests.json").items()
+}
+RESULTS = [f"{release}/pickles/{name}" for release in RELEASES for name in ("campaign", "sweep")]
 
 
 def load(name):
-    return pickle.loads(gzip.decompress((PICKLES / f"{name}.pickle.gz").read_bytes()))
+    return pickle.loads(gzip.decompress((HERE / f"{name}.pickle.gz").read_bytes()))
 
 
-@pytest.mark.parametrize("name", [*DIGESTS, "campaign", "sweep"])
+@pytest.mark.parametrize("name", [*DIGESTS, *RESULTS])
 def test_old_pickle_prints_and_can_be_pickled_again(name):
     old = load(name)
     # Pickling reads each field of each frozen record inside, and so finds any that is missing.
