@@ -1,8 +1,8 @@
 """Finds the file of a search as a given release had it.
 
 Suppose that release 1.2 adds an option to ``fuzz-raft``. With ``release: "1.1"``, no seed may draw
-it. So ``frozen/1.1`` has a copy of each search of 1.1, which is never edited, and the current files
-can change freely. The oldest copies also serve the releases before them; see
+it. So the file is copied to ``frozen/1.1`` before that edit, and the copy is never edited. A search
+without a copy has not changed since. The oldest copies also serve the releases before them; see
 `splitbrain.scenarios.reading.former_entries`.
 """
 
@@ -17,7 +17,7 @@ FROZEN = Path(__file__).parent / "frozen"
 
 
 def file_in_release(current: Path, release: Release) -> Path:
-    """Return the frozen copy of a search's file, or the file itself if the search is newer."""
+    """Return the frozen copy of a search's file, or the file itself if it has no later one."""
     if release == CURRENT:
         return current
     name = Path(PORTABLE.name, current.name) if current.parent == PORTABLE else current.name
