@@ -1,8 +1,8 @@
-"""Declarations of the roles that a protocol's fields and observations play for the checks."""
+"""Declarations for the checks: a class's properties, and the roles that its fields play."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from operator import attrgetter
 from typing import Any, Literal, NamedTuple, TypeVar, get_args
 
@@ -21,6 +21,9 @@ MayBlock = Literal["any-crash", "coordinator-down", "all-uncertain", "total-fail
 MAY_BLOCK: tuple[MayBlock, ...] = get_args(MayBlock)
 """The blocking conditions, from the weakest promise to the strongest."""
 BlockingPromise = MayBlock | Callable[[Any, frozenset[str]], MayBlock]
+Property = Callable[[Any], object] | str
+"""A function of the cluster's state, or the name of a bundled check."""
+When = Literal["always", "eventually"]
 
 OBSERVATION_ROLES: Mapping[str, tuple[str, ...]] = {
     "BecameLeader": ("term",),
@@ -62,6 +65,14 @@ STATE_ROLES = (
 )
 
 
+class DeclaredProperty(NamedTuple):
+    """An ``entry`` of a class's list ``always`` or ``eventually``, and the module of that class."""
+
+    when: When
+    entry: Property
+    module: str
+
+
 class Declaration(NamedTuple):
     """What `contract` declared about a class. A subclass inherits it."""
 
@@ -70,6 +81,7 @@ class Declaration(NamedTuple):
     fields: Mapping[str, str | None] = {}
     emits: frozenset[str] = frozenset()
     may_block: BlockingPromise | None = None
+    properties: tuple[DeclaredProperty, ...] = ()  # without the inherited; see `properties_of`
 
 
 _UNDECLARED = Declaration()
@@ -79,12 +91,17 @@ def contract(
     kind: str = "",
     /,
     *,
+    always: Sequence[Property] | Property = (),
+    eventually: Sequence[Property] | Property = (),
     membership: Membership | None = None,
     emits: Iterable[str] = (),
     may_block: BlockingPromise | None = None,
     **fields: str | None,
 ) -> Callable[[C], C]:
-    """Tell the built-in checks which of your names correspond to the ones that they expect.
+    """State the properties of a process class, or tell the built-in checks about your names.
+
+    A search of the class or of a subclass checks its properties, and so do ``checks: auto``,
+    ``explore`` and ``scenarios(cls)``. A scenario that lists its checks has only those.
 
     Checks find observations and fields by the names that docs/contracts.md documents, such as
     ``Suspect`` or ``current_term``. Use this decorator if yours are named differently. Put it above
@@ -93,6 +110,10 @@ def contract(
     Args:
         kind: For an observation class, the documented observation that it stands for, such as
             ``"Suspect"``.
+        always: For a process class, the properties that hold after every step. Each is a function
+            of the cluster's state at the top level of a module, or the name of a bundled check.
+        eventually: Likewise, the properties that come to hold, and keep holding, once the faults
+            and the calls are over.
         membership: For a process class, whether the set of voting servers is ``"fixed"`` or
             ``"changing"``.
         emits: For a process class, the documented observations that it always emits when their
@@ -106,10 +127,15 @@ def contract(
 
     Raises:
         TypeError: If an observation or field name is not a documented one, your field does not
-            exist, or the class already has another field with the documented name.
+            exist, the class already has another field with the documented name, or a property
+            is neither a function nor a name.
 
     Example:
         ::
+
+            @sb.contract(always=[one_owner], eventually=[nobody_waits])
+            @sb.process
+            class Lock: ...
 
             @sb.contract(current_term="term", machine="store", membership="fixed")
             @sb.process
@@ -137,7 +163,12 @@ def contract(
         if is_process and kind:
             raise TypeError(f"contract: {cls.__name__} is a process; did you mean emits={kind!r}?")
         is_observation = not is_process and stands_for in OBSERVATION_ROLES
-        if is_observation and (membership or emitted or may_block):
+        properties = (
+            *vars(cls).get("__contract__", _UNDECLARED).properties,  # the decorator may be repeated
+            *_parse_properties("always", always, cls),
+            *_parse_properties("eventually", eventually, cls),
+        )
+        if is_observation and (membership or emitted or may_block or properties):
             raise TypeError(f"contract: {cls.__name__} is an observation; expected only its fields")
         roles = OBSERVATION_ROLES[stands_for] if is_observation else STATE_ROLES
         own = {name for base in cls.__mro__ for name in getattr(base, "__annotations__", ())}
@@ -161,12 +192,27 @@ def contract(
             {**inherited.fields, **fields},
             inherited.emits.union(emitted),
             may_block or inherited.may_block,
+            properties,
         )
         setattr(cls, "__contract__", declared)  # noqa: B010
         _KINDS.clear()
         return cls
 
     return declare
+
+
+def _parse_properties(
+    when: When, given: Sequence[Property] | Property, cls: type
+) -> list[DeclaredProperty]:
+    """Parse a list of properties, or a single one in its place. The loader checks their names."""
+    entries: Sequence[Any] = given if isinstance(given, list | tuple) else [given]
+    for entry in entries:
+        if isinstance(entry, type) or not (callable(entry) or isinstance(entry, str)):
+            raise TypeError(
+                f"contract: expected {when} of {cls.__name__} to list functions of the state or "
+                f"names of checks, as in {when}=[my_property], got {entry!r}"
+            )
+    return [DeclaredProperty(when, entry, cls.__module__) for entry in entries]
 
 
 def _require_documented(name: str, documented: Collection[str], what: str) -> None:
@@ -185,6 +231,12 @@ def _require_documented(name: str, documented: Collection[str], what: str) -> No
 def declaration_of(cls: type) -> Declaration:
     """Return what was declared about a process or observation class."""
     return getattr(cls, "__contract__", _UNDECLARED)
+
+
+def properties_of(cls: type) -> tuple[DeclaredProperty, ...]:
+    """Return the properties that a class and all of its bases declare, those of the bases first."""
+    declarations = (vars(base).get("__contract__", _UNDECLARED) for base in reversed(cls.__mro__))
+    return tuple(one for declaration in declarations for one in declaration.properties)
 
 
 def has_role(instance: Any, role: str) -> bool:

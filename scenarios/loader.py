@@ -24,6 +24,11 @@ from typing import Any, cast
 
 from splitbrain._runtime.hash_seed import pin_hash_seed
 from splitbrain._user_warnings import warn_user
+from splitbrain.scenarios.checks.declared_checks import (
+    declared_in,
+    kinds_after,
+    with_declared_checks,
+)
 from splitbrain.scenarios.class_scenarios import names_class, scenario_of_class
 from splitbrain.scenarios.completion.unbounded_checks import is_short
 from splitbrain.scenarios.model import AUTO, Original, Scenario, SearchOrigin
@@ -331,7 +336,10 @@ def _with_more_changes(scenario: Scenario, changes: Mapping[str, Any]) -> Scenar
         return from_value(_overridden(scenario.written, changes), scenario.source)
     earlier = {path: value for path, value in origin.changes.items() if path not in changes}
     is_portable = follows_pilot(scenario.raw)
-    if KEY in changes or is_portable or not origin.changes:
+    has_other_properties = declared_in(kinds_after(scenario.raw, changes)) != declared_in(
+        scenario.right
+    )
+    if KEY in changes or is_portable or has_other_properties or not origin.changes:
         return _load_search(origin.name, {**earlier, **changes}, is_portable)
     all_changes = {**earlier, **changes}
     data = with_overrides_recorded(with_overrides(scenario.written, changes), all_changes)
@@ -350,6 +358,10 @@ def _load_search(name: str | Path, changes: Mapping[str, Any], prefers_portable:
     if portable_file and (is_preferred or not _accepts(raw, path, changes)):
         scenario = _load_portable(name, portable_file, changes)
     else:
+        try:
+            raw = with_declared_checks(raw, changes)
+        except FieldError as error:
+            raise ScenarioError(_problems(error.errors, str(name), None)) from None
         scenario = from_value(with_overrides_recorded(fitted_data(raw, changes), changes), path)
     return _with_origin(scenario, name, changes)
 

@@ -23,7 +23,7 @@ class Needs:
         bound_us: The longest time bound, which runs from the end of the last fault.
         final_state: Whether a check looks at the end of the run, without saying how long the
             system may take to get there.
-        idle_end: Whether that check expects the clients to have finished.
+        idle_end: Whether a check expects the clients to have finished.
         late_operations: Whether operations must be invoked after the last fault.
         permanent_crash: Whether a node must crash for good.
         own_liveness: Whether a property of the user's must hold in the end.
@@ -62,10 +62,12 @@ class Needs:
         # A check with an unknown bound needs time too, which it may share with any other check.
         has_only_unknown_bounds = bool(checks) and all(spec.has_unknown_bound for _, spec in checks)
         has_memory = any(parameters.get("memory_us") for parameters in given)
+        awaits_last_call = any(parameters.get("after") == "calls" for parameters in given)
+        has_finally = any(check.id == "finally" for check, _ in checks)
         return cls(
             bound_us=max((us for parameters in given for us in _bounds(parameters)), default=0),
             final_state=opaque or unbounded or has_only_unknown_bounds,
-            idle_end=unbounded or any(check.id == "finally" for check, _ in checks),
+            idle_end=unbounded or has_finally or awaits_last_call,
             late_operations=PROGRESS in obligations,
             permanent_crash=STRONG_COMPLETENESS in obligations or DETECTION_TIME in obligations,
             same_calls=opaque or any("that" in parameters for parameters in given),

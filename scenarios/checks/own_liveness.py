@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 from splitbrain.scenarios.checks.checker_inputs import crashed_nodes, stable_from
 from splitbrain.scenarios.checks.definition import Parameters, display_name, monitor_key
 from splitbrain.sim.check.result import Ok, Result
+from splitbrain.sim.validation import unknown_name_error
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -19,10 +20,20 @@ if TYPE_CHECKING:
 NO_PERMANENT_CRASH = "a node that stays down; to test one, set `assumptions: {crashes: stop}`"
 
 
+def parse_after(value: object) -> object:
+    """Parse the event from which a bound counts: the last fault, or also the last call."""
+    if value not in ("faults", "calls"):
+        raise unknown_name_error(value, ("faults", "calls"), "what the bound counts from")
+    return value
+
+
 def check_eventually_always(run: RunResult, p: Parameters) -> Result:
-    """Check that a predicate holds from the bound after the last fault until the end."""
+    """Check that a predicate holds from the bound after the last fault, or call, until the end."""
     monitor = run.attached[display_name("eventually-always", p)]
-    return _with_crash_caveat(run, monitor.result(stable_from(run) + p["bound_us"]))
+    from_us = stable_from(run)
+    if p["after"] == "calls":
+        from_us = max([from_us, *(call.invoked_us for call in run.history)])
+    return _with_crash_caveat(run, monitor.result(from_us + p["bound_us"]))
 
 
 def check_finally(run: RunResult, p: Parameters) -> Result:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from splitbrain.scenarios.checks.declared_checks import with_declared_checks
 from splitbrain.scenarios.fitting.dependent_settings import in_pinning_order, with_default_pinned
 from splitbrain.scenarios.fitting.detectors import (
     detection_factor,
@@ -67,7 +68,8 @@ def with_fitted_overrides(
     fitted = with_scaled_times(raw, factors)
     for default in in_pinning_order(defaults) if release.fits_defaults_together else defaults:
         fitted = with_default_pinned(fitted, bundled, default)
-    fitted = with_overrides(fitted, changes)
+    # A pinned default may have replaced the checks.
+    fitted = with_overrides(with_declared_checks(fitted, changes), changes)
     own_checks = (str(check_id(entry)) for entry in overridden_checks(fitted, changes))
     record = Fitting(
         defaults=tuple(default.key for default in defaults),

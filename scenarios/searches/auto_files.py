@@ -9,10 +9,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from pathlib import Path
-from typing import Any
 
 from splitbrain.scenarios.auto.needs import Needs
 from splitbrain.scenarios.checks.check_hints import CheckHints
+from splitbrain.scenarios.checks.declared_checks import merged_checks
 from splitbrain.scenarios.checks.parse import parse_checks
 from splitbrain.scenarios.completion.reasons import Reason
 from splitbrain.scenarios.model import AUTO, ENDS_EARLY, Completion, Omission, Scenario, split_entry
@@ -62,7 +62,7 @@ def read_auto(written: Raw, source: Path | None) -> Scenario:
     if not {"calls", "also"}.isdisjoint(data.get("traffic") or ()):
         data, unscripted = _without_checks(data, dict(_checks_beyond_script(data, source)))
         omitted += unscripted
-    data["checks"] = _merged(data["checks"], listed)
+    data["checks"] = merged_checks(data["checks"], listed)
     scenario = read_with_draw(data, source)
     completion = Completion(
         # The default name comes from the file's, which a sweep's workers do not know.
@@ -147,17 +147,3 @@ def _untestable_checks(draft: Scenario) -> Iterator[tuple[str, str]]:
     if draft.has_lossy_links and draft.link_losses_end_us is None:
         for check in ("progress", "eventual-strong-accuracy"):
             yield check, "the links never stop losing messages"
-
-
-def _merged(ours: list[Any], listed: list[Any]) -> list[Any]:
-    """Give our checks the options that the file lists for them, and append its other checks."""
-    checks = list(ours)
-    names = [split_entry(entry)[0] for entry in ours]
-    for entry in listed:
-        name, options = split_entry(entry)
-        if name in names and isinstance(options, Mapping):
-            index = names.index(name)
-            checks[index] = {name: {**split_entry(checks[index])[1], **options}}
-        else:
-            checks.append(entry)
-    return checks

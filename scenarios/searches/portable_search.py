@@ -7,6 +7,7 @@ from typing import Any
 
 from splitbrain.protocols.contract import declaration_of
 from splitbrain.scenarios.auto.fault_model import fault_model
+from splitbrain.scenarios.checks.declared_checks import with_declared_checks
 from splitbrain.scenarios.process.node_kinds import Kinds, parse_kinds
 from splitbrain.scenarios.reading.draw_syntax import LASTING_FAULTS
 from splitbrain.scenarios.reading.overrides import with_overrides
@@ -64,7 +65,7 @@ def portable_data(name: str, changes: Mapping[str, Any]) -> Raw:
         scale_us = _given_scale_us(changes["time_scale"])
     raw = at_scale(scale_us)
     if not release.adapts_portable_files:
-        return with_overrides(raw, changes)
+        return _final_data(raw, changes)
 
     system = with_overrides(raw, pilots.system_changes(raw, changes, release))
     assumed = fault_model(read_scenario(system)).assumptions
@@ -74,14 +75,19 @@ def portable_data(name: str, changes: Mapping[str, Any]) -> Raw:
         may_stay_down = may_stay_down and bool(promises - {None, "any-crash"})
     raw = _with_lasting_faults(raw, may_stay_down, is_limited=assumed.max_failures is not None)
     if not is_store:
-        return {**with_overrides(raw, changes), FITTED: Fitting(family=family).to_value()}
+        return {**_final_data(raw, changes), FITTED: Fitting(family=family).to_value()}
     service = stores.observe_service(system, scale_us, is_our_mix=is_our_mix)
     raw = stores.with_checks_for(raw, service, crashes_last=assumed.crashes == "stop")
-    data = with_overrides(raw, changes)
+    data = _final_data(raw, changes)
     if is_our_mix:
         data = stores.with_mix(data, service)
     record = Fitting(family=family, refused=service.refused, unserved=service.unserved)
     return {**data, FITTED: record.to_value()}
+
+
+def _final_data(raw: Raw, changes: Mapping[str, Any]) -> Raw:
+    """Add the classes' properties, which no pilot may evaluate, and apply the overrides."""
+    return with_overrides(with_declared_checks(raw, changes), changes)
 
 
 def _given_scale_us(value: object) -> int:

@@ -15,6 +15,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Literal, NamedTuple
 
+from splitbrain.scenarios.checks.declared_checks import is_declared_function
 from splitbrain.scenarios.model import CheckSpec, Scenario
 from splitbrain.scenarios.process.class_under_test import bundled_counterpart
 from splitbrain.scenarios.process.node_kinds import Kind, Kinds
@@ -122,7 +123,8 @@ def as_bundled(scenario: Scenario) -> Scenario:
     """Return a seed's scenario with the bundled class in place of a subclass or a seeded bug.
 
     The parameters and the workload stay, including the subclass's defaults, unless only the
-    subclass has them. Nothing is measured.
+    subclass has them. Its declared functions go, since they may read fields that only it has.
+    Nothing is measured.
     """
     bundled = (replace(one, protocol=bundled_counterpart(one.protocol)) for one in scenario.right)
     kinds = Kinds(tuple(bundled))
@@ -139,6 +141,9 @@ def as_bundled(scenario: Scenario) -> Scenario:
     return replace(
         scenario,
         right=kinds,
+        checks=tuple(
+            one for one in scenario.checks if not is_declared_function(one, scenario.right)
+        ),
         mistake=None,
         parameters=parameters,
         workload=tuple(item for item in scenario.workload if item.invoke in operations),
