@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+import splitbrain as sb
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.trace.query import Filter
 from splitbrain.views.plots import (
@@ -71,3 +72,22 @@ def test_a_run_without_a_trace_has_no_messages(tmp_path: Path) -> None:
     run = ran(RAFT, trace=False)
     with pytest.raises(PlotError, match="this run was not recorded"):
         plot_run(run, "spacetime", tmp_path / "f.svg")
+
+
+def test_labels_stay_at_their_times_and_are_hidden_outside_the_limits() -> None:
+    figure = sb.figure(sb.run("two-phase-participant-crash"), "spacetime", window="1s..1.02s")
+    axes = figure.axes[0]
+    labels = [text for text in axes.texts if text.get_text().startswith(("Prepare", "Vote"))]
+
+    def shown_times() -> list[float]:
+        figure.draw_without_rendering()
+        boxes = (text.get_window_extent() for text in labels)
+        centres = [((box.x0 + box.x1) / 2, 0) for box in boxes if box.width > 1]  # 1 if hidden
+        return [axes.transData.inverted().transform(centre)[0] for centre in centres]
+
+    before = shown_times()
+    assert len(before) == len(labels) > 0
+    axes.set_xlim(0.9, 1.5)
+    assert shown_times() == pytest.approx(before)
+    axes.set_xlim(2, 3)
+    assert shown_times() == []

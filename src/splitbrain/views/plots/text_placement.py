@@ -91,11 +91,10 @@ class TextPlacer:
         self._taken |= cells
         box = {"boxstyle": "square,pad=0.03", "fc": look.pop("on", paper()), "ec": "none"}
         look |= {"ha": "center", "va": "center", "rotation_mode": "anchor", "in_layout": False}
-        self._axes.text(
-            spot.x / self.width,
-            spot.y / self.height,
+        # If the user zooms, an annotation stays at its time, and is hidden outside the limits.
+        self._axes.annotate(
             text,
-            transform=self._axes.transAxes,
+            self.to_data((spot.x, spot.y)),
             fontsize=size * font_scale(),
             rotation=spot.angle,
             bbox={**box, "alpha": 0.8},
