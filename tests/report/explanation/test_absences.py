@@ -124,6 +124,7 @@ async def broker(node):
                 writer.write(f"{next(jobs)}\n".encode())
             else:
                 node.app["done"].add(line.split()[-1].decode())
+        writer.close()
 
     await (await asyncio.start_server(serve, port=5000)).serve_forever()
 
