@@ -1,6 +1,7 @@
 """``run`` prints a failure's verdict and stores the run before any rerun."""
 
 import json
+import signal
 from pathlib import Path
 
 import pytest
@@ -98,6 +99,37 @@ def test_reader_that_leaves_after_the_verdict_does_not_change_the_exit_code(
 
     monkeypatch.setattr("splitbrain.cli.common.print_text", read_until_the_verdict)
     assert splitbrain("run", failing).exit_code == 1
+
+
+@pytest.mark.parametrize("failing", ["protocol"], indirect=True)
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+def test_signal_that_answers_the_line_about_rerunning_keeps_the_verdict(
+    splitbrain, failing, monkeypatch, number
+):
+    def answer(text):
+        if "rerunning" in text:
+            signal.getsignal(number)(number, None)
+
+    monkeypatch.setattr("splitbrain.cli.failed_run.note", answer)
+    result = splitbrain("run", failing)
+    assert result.exit_code == 130
+    assert result.stdout.count("VIOLATED") == 1
+
+
+@pytest.mark.parametrize("failing", ["protocol"], indirect=True)
+@pytest.mark.parametrize(
+    ("options", "verdict"), [((), "VIOLATED"), (("--json",), '\n  "verdict": "violated"')]
+)
+def test_ctrl_c_in_the_search_for_needed_options_prints_the_verdict_once(
+    splitbrain, failing, monkeypatch, options, verdict
+):
+    def interrupt(*arguments):
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr("splitbrain.search.needed_options.needs_of_seed", interrupt)
+    result = splitbrain("run", failing, *options)
+    assert result.exit_code == 130
+    assert result.stdout.count(verdict) == 1
 
 
 def test_json_is_one_document_after_ctrl_c(splitbrain, failing, interrupt_reruns):

@@ -5,13 +5,15 @@ The reruns may take many times as long as the run. Ctrl-C during them costs only
 
 from __future__ import annotations
 
-from contextlib import suppress
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
 from splitbrain._api.single_run import confirm, save_run
 from splitbrain.cli.common import note, print_json, print_report
 from splitbrain.cli.error_handling import close_quietly
+from splitbrain.cli.seed_runner import sigterm_as_interrupt
 from splitbrain.report import run_brief, run_summary
 from splitbrain.report.explanation import explain, without_reruns
 from splitbrain.scenarios.checks.violation_kinds import failures
@@ -26,6 +28,7 @@ class FailedRun:
         self._run = run
         self._folder = folder
         self._stored: dict[str, Any] | None = None
+        self._is_reported = False
 
     def store(self) -> None:
         """Store the run with what its trace alone explains, and without the viewer."""
@@ -54,6 +57,7 @@ class FailedRun:
             print_report(run_brief.after_heading(self._run, details))
         except BrokenPipeError:
             close_quietly()
+        self._is_reported = True
 
     def rerun(self, *, explains: bool = True) -> None:
         """Confirm a program's failure, and with ``explains`` make the other reruns too."""
@@ -76,7 +80,19 @@ class FailedRun:
         needs = needs_of_seed(scenario, self._run.seed, explanation.kind, explanation.check)
         return {"needs": needs} if needs else {}
 
-    def print_after_interrupt(self, *, as_json: bool, verbose: bool) -> None:
+    @contextmanager
+    def reporting_if_interrupted(self, *, as_json: bool, verbose: bool) -> Iterator[None]:
+        """Within this context, print the verdict after Ctrl-C or SIGTERM, if it is still due."""
+        try:
+            with sigterm_as_interrupt():
+                yield
+        except KeyboardInterrupt:
+            if not self._is_reported:
+                with suppress(BrokenPipeError):  # Ctrl-C also ends the reader of a pipe
+                    self._print_after_interrupt(as_json=as_json, verbose=verbose)
+            raise
+
+    def _print_after_interrupt(self, *, as_json: bool, verbose: bool) -> None:
         """Finish the output with what was known before the reruns."""
         if as_json:
             if self._stored is not None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import warnings
 from collections.abc import Iterable, Sequence
-from contextlib import ExitStack, suppress
+from contextlib import ExitStack
 from dataclasses import dataclass, replace
 from pathlib import Path
 from time import monotonic
@@ -274,7 +274,7 @@ def _run_once(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
             run = _execute_for_report(scenario, seeds[0], settings)
             folder = folder or new_run_folder(run, overridden=settings.overridden)
             if failures(run):
-                failed = _report_verdict_and_rerun(run, folder, settings)
+                failed = _report_verdict_and_rerun(run, folder, settings, meanwhile)
             _raise_if_stopped(run, scenario, settings)
         except RunStopped as stopped:
             stored = store_stopped(stopped, folder, settings)
@@ -337,21 +337,22 @@ def _execute_for_report(scenario: Scenario, seed: int, settings: Settings) -> Ru
                 warnings.showwarning(one.message, one.category, one.filename, one.lineno)
 
 
-def _report_verdict_and_rerun(run: RunResult, folder: Path, settings: Settings) -> FailedRun:
+def _report_verdict_and_rerun(
+    run: RunResult, folder: Path, settings: Settings, until_reported: ExitStack
+) -> FailedRun:
     from splitbrain.cli.failed_run import FailedRun
 
     failed = FailedRun(run, folder)
+    # This outlasts the reruns below, because the search for the needed options makes more.
+    until_reported.enter_context(
+        failed.reporting_if_interrupted(as_json=settings.as_json, verbose=settings.verbose)
+    )
     failed.store()
     if not settings.as_json and run.error is None:
         failed.print_heading()
         if not settings.silent:
             failed.announce_reruns()
-    try:
-        failed.rerun()
-    except KeyboardInterrupt:
-        with suppress(BrokenPipeError):  # Ctrl-C also ends the reader of a pipe
-            failed.print_after_interrupt(as_json=settings.as_json, verbose=settings.verbose)
-        raise
+    failed.rerun()
     return failed
 
 

@@ -141,6 +141,7 @@ class Painter:
 
     def _paint(self, pipe: Connection) -> None:
         signal.signal(signal.SIGINT, signal.SIG_IGN)  # the parent handles Ctrl-C and kills us
+        signal.signal(signal.SIGTERM, signal.SIG_DFL)
         self._pipe.close()
         gc.disable()  # this process ends after one run
         os.environ["OPENBLAS_NUM_THREADS"] = "1"  # idle threads would spin on the parent's core
