@@ -1,6 +1,7 @@
 """A report is about the code that ran, and says why some of it did not."""
 
 import importlib
+import re
 import sys
 from typing import Protocol
 
@@ -29,7 +30,7 @@ class Deaf(PushHeartbeat):
 @pytest.fixture
 def deaf(tmp_path, monkeypatch, request):
     """Return a file with a broken class, and its loaded scenario."""
-    module = f"deaf_{request.node.name}"
+    module = "deaf_" + re.sub(r"\W", "_", request.node.name)
     file = tmp_path / f"{module}.py"
     file.write_text(DEAF)
     monkeypatch.syspath_prepend(tmp_path)
@@ -68,6 +69,77 @@ def test_file_that_was_fixed_between_its_import_and_its_first_run_is_not_quoted(
     departure = explain(sb.run(scenario)).departure
     assert departure.method == "receive_heartbeat" and ">=" not in departure.statement
     assert f"{file.name} has changed" in str(sb.campaign(scenario, 1).summary["notes"])
+
+
+def says_changed(scenario):
+    return "has changed" in str(sb.campaign(scenario, 1).summary.get("notes"))
+
+
+def patch_in_place(file, old, new):
+    """Edit the method, and give the loaded function its new code, as IPython 9 does."""
+    file.write_text(file.read_text().replace(old, new))
+    module = sys.modules[file.stem]
+    snippet = "class __autoreload_class__:" + file.read_text().partition("(PushHeartbeat):")[2]
+    made = {}
+    exec(compile(snippet, str(file), "exec"), vars(module), made)
+    module.Deaf.receive_heartbeat.__code__ = made["__autoreload_class__"].receive_heartbeat.__code__
+
+
+def test_file_whose_edit_was_patched_into_the_module_has_not_changed_until_the_next_edit(deaf):
+    file, scenario = deaf
+    patch_in_place(file, "== 1", ">= 1")
+    assert sb.run(scenario).passed and not says_changed(scenario)
+    file.write_text(DEAF)
+    assert says_changed(scenario)
+
+
+def test_file_that_was_patched_before_its_first_run_has_not_changed(deaf):
+    file, _ = deaf
+    file.write_text(DEAF + "\n\nAlias = Deaf\n")
+    importlib.reload(sys.modules[file.stem])
+    patch_in_place(file, "== 1", ">= 1")
+    assert not says_changed(sb.load({"protocol": f"{file.stem}:Alias", **RESTART}))
+
+
+def test_file_whose_constant_was_patched_into_the_module_has_not_changed(deaf):
+    file, scenario = deaf
+    file.write_text(DEAF + "\nLIMIT = 2\n")
+    sys.modules[file.stem].LIMIT = 2
+    assert not says_changed(scenario)
+
+
+DECORATED = """
+from splitbrain.protocols import api
+
+
+def recompiled(method):
+    method.__code__ = method.__code__.replace(co_consts=(*method.__code__.co_consts, "check"))
+    return method
+
+
+@api.process(clock=True)
+class Later(Deaf):
+    @recompiled
+    def first(self):
+        return 1
+
+    @property
+    def second(self):
+        return 2
+"""
+
+
+@pytest.mark.parametrize("is_edited", [False, True])
+def test_method_that_a_decorator_compiles_again_is_no_edit_and_hides_none(deaf, is_edited):
+    file, _ = deaf
+    file.write_text(DEAF + DECORATED)
+    importlib.reload(sys.modules[file.stem])
+    if is_edited:
+        file.write_text(DEAF + DECORATED.replace("return 2", "return 20"))
+    scenario = sb.load({"protocol": f"{file.stem}:Later", **RESTART})
+    assert says_changed(scenario) == is_edited
+    statement = explain(sb.run(scenario)).departure.statement
+    assert (statement == "if m.generation == 1:") != is_edited
 
 
 class Configured(PushHeartbeat):
