@@ -420,6 +420,14 @@ class Release(NamedTuple):
         """Whether some seeds of a search draw an environment instead of an aimed case."""
         return self >= (1, 2)
 
+    @property
+    def keeps_size_for_own_code(self) -> bool:
+        """Whether a user's test or check gets no small cluster, and has no say in its pilot.
+
+        Nor has a subclass: the bundled class decides which sizes must work, even without calls.
+        """
+        return self >= (1, 3)
+
 
 def _release_of(version: object) -> Release | None:
     found = _VERSION.fullmatch(str(version))
