@@ -13,7 +13,8 @@ A method can also run without reaching the branch that the user changed, so its 
 too. `MethodCoverage` combines the records of many runs. No lines are named for a method whose
 source is missing or has changed since the import, nor for one that also runs outside the
 simulation. Of a generator, only the lines are watched. A line that ran only in a discarded rerun,
-such as a supposition that held, counts as one that never ran.
+such as a supposition that held, counts as one that never ran. So does one that ran only in a probe
+after the run's end, since most checks do not see that part.
 """
 
 from __future__ import annotations
@@ -22,7 +23,7 @@ import inspect
 import linecache
 import os
 import re
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from enum import Enum
 from functools import cache
@@ -63,7 +64,11 @@ class MethodCalls:
             "" if another run might. This is empty if the run was not watched.
         unreached: The lines that did not run, of the methods that did and of generators. A method
             has no entry if all its lines ran, or if it has no source.
+        probed: The methods that a probe called, which does not count in ``outcomes``.
     """
+
+    probed: frozenset[str] = frozenset()
+    _on_probe: Callable[[], None] | None = None
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
@@ -77,18 +82,32 @@ class MethodCalls:
         methods = _find_methods(classes)
         called: set[FunctionType] = set()
         unreached = {method.function: set[int]() for method in methods}
+        probed: set[FunctionType] = set()
+
+        def watch_probe() -> None:
+            hooks.close()
+            for function in filter(can_watch, unreached):
+                hooks.enter_context(watch_first_call(function, probed))
+
         with ExitStack() as hooks:
             for function, lines in unreached.items():
                 hooks.enter_context(watch_lines(function, lines))
                 if can_watch(function):
                     hooks.enter_context(watch_first_call(function, called))
-            yield
+            self._on_probe = watch_probe
+            try:
+                yield
+            finally:
+                self._on_probe = None
+        self.probed = frozenset(one.label for one in methods if one.function in probed)
         self.outcomes |= {one.label: _NO_CONSTRUCTOR for one in _discarded_constructors(classes)}
         lines_by_label: dict[str, set[int]] = {}
         for method in methods:
             function = method.function
             if can_watch(function):
-                outcome = None if function in called else _find_obstacle(method, classes)
+                outcome = None
+                if function not in called:
+                    outcome = "" if function in probed else _find_obstacle(method, classes)
                 self.outcomes.setdefault(method.label, outcome)
                 if outcome is not None:
                     continue
@@ -96,6 +115,11 @@ class MethodCalls:
             lines = lines_by_label.setdefault(method.label, unreached[function])
             lines &= unreached[function]
             self._record_lines(method, lines)
+
+    def begin_probe(self) -> None:
+        """Count no further line or call as tested."""
+        if self._on_probe is not None:
+            self._on_probe()
 
     def _record_lines(self, method: _Method, lines: set[int]) -> None:
         self.unreached.pop(method.label, None)
@@ -110,8 +134,9 @@ def method_outcomes(cluster: Cluster) -> dict[str, str | None]:
 
 
 def methods_called(cluster: Cluster) -> set[str]:
-    """Return the labels of the user's methods that a finished run called."""
-    return {label for label, outcome in method_outcomes(cluster).items() if outcome is None}
+    """Return the labels of the user's methods that a finished run or its probe called."""
+    calls = cluster.get_or_create_shared_state(MethodCalls)
+    return {label for label, outcome in calls.outcomes.items() if outcome is None} | calls.probed
 
 
 def method_labels(cls: type) -> set[str]:

@@ -12,6 +12,7 @@ from typing import Literal, Protocol
 
 from splitbrain.scenarios.checks.rerun_scope import scope_of
 from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.process.user_methods import MethodCalls
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.traffic.client_nodes import UNREAD
 from splitbrain.scenarios.verdict.snapshots import turn_into_snapshot
@@ -131,12 +132,12 @@ class Simulator(ABC):
         simulation, _ = self._open
         if target == "in-place":
             extended = run
-            extension.continue_run(simulation, run)
+            _continue(simulation, extension, run)
         else:
             extended = replace(run, checks=[*run.checks], known={}, stall="")
             turn_into_snapshot(run)
             with silence():
-                extension.continue_run(simulation, extended)
+                _continue(simulation, extension, extended)
         self.close()
         extended.nondeterminism = run.nondeterminism
         return extended
@@ -177,13 +178,18 @@ class Simulator(ABC):
             advance(simulation, extension.start_us)
             copy = replace(simulation.result(), scenario=run.scenario, checks=[*run.checks])
             _copy_findings(run, copy)
-            extension.continue_run(simulation, copy)
+            _continue(simulation, extension, copy)
             return copy
 
         scenario = run.scenario if is_shown else without_checks(run.scenario)
         return self.run_variant(
             scenario, run.seed, script=script, plan=self.plan, is_shown=is_shown
         )
+
+
+def _continue(simulation: Simulation, extension: Extension, result: RunResult) -> None:
+    simulation.cluster.get_or_create_shared_state(MethodCalls).begin_probe()
+    extension.continue_run(simulation, result)
 
 
 def advance(simulation: Simulation, until_us: int) -> None:

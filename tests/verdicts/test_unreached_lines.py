@@ -9,6 +9,7 @@ import pytest
 
 import splitbrain as sb
 from splitbrain._runtime.method_coverage import MethodCoverage
+from splitbrain.protocols.commit.two_phase import TwoPhaseCommit
 from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.scenarios.process import user_methods
 from splitbrain.scenarios.runner import run_scenario
@@ -65,6 +66,32 @@ def test_workers_combine_their_lines():
 
 def test_a_single_run_names_no_lines():
     assert not sb.run(scenario(Ambitious)).notes
+
+
+@sb.process(clock=True)
+class ChangesLater(TwoPhaseCommit):
+    def on_all_voted_yes(self, ctx, tx):
+        if ctx.now() > 2 * sb.SECOND:
+            getattr(self, "decide_" + "later")()
+        super().on_all_voted_yes(ctx, tx)
+
+    def decide_later(self):
+        pass
+
+
+@pytest.mark.parametrize("probing", ["copy", "in-place", "snapshot"])
+def test_code_that_only_the_probe_of_recovers_runs_never_ran(probing):
+    write = {"at": "100ms", "node": "n1", "invoke": "Transact", "with": {"write": {"n2/x": 1}}}
+    checks = ["atomic-commit", {"recovers": {"tolerates": "auto"}}]
+    loaded = scenario(ChangesLater, duration="2s", workload=[write], checks=checks)
+    own_code = ChangesLater.decide_later.__code__
+    run = run_scenario(loaded, 1, trace=False, probing=probing)
+    assert run.passed and ChangesLater.decide_later.__code__ is own_code
+    (entry,) = user_methods.unreached_lines(run.cluster).values()
+    assert entry["lines"] == [line_of(ChangesLater.on_all_voted_yes, 2)]
+    if probing != "copy":  # there, the probe has a cluster of its own
+        assert [*user_methods.method_outcomes(run.cluster).values()] == [None, ""]
+        assert len(user_methods.methods_called(run.cluster)) == 2
 
 
 def test_probes_change_no_event(monkeypatch):
