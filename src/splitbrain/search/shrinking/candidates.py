@@ -33,6 +33,7 @@ from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.verdict import Conclusion
 from splitbrain.scenarios.verdict.simulator import Probing
 from splitbrain.search.cache_file import append_row, check_cache_file, recover_rows
+from splitbrain.search.shrinking.extended_classes import Control, passes, passing_controls
 from splitbrain.sim.check.evidence import combine_results
 from splitbrain.sim.check.result import Verdict
 from splitbrain.sim.programs.lifecycle import CannotRun
@@ -155,7 +156,8 @@ class CandidateRunner:
             remove a write, or the time to replicate it, and a correct protocol would fail too.
             Any check may count on the size of the cluster, so a candidate that removes nodes must
             not fail without faults either, unless the case that it came from does. Nor may it fail
-            at boot, if that case fails later.
+            at boot, if that case fails later. If the class that the user's class extends passes
+            this case, it must pass a candidate too.
     """
 
     def __init__(
@@ -244,6 +246,8 @@ class CandidateRunner:
             return None
         if self._departures is not None and departures(run.scenario) - self._departures:
             return None
+        if not all(passes(control, from_value(raw), seed) for control in self._controls):
+            return None
         self._last_failure = raw, seed, run
         return at_us
 
@@ -275,6 +279,12 @@ class CandidateRunner:
         """Whether the original case violates a liveness rule, or a check of the final state."""
         case = self.original
         return case is not None and _is_liveness_failure(self.run_of(case), self.kind)
+
+    @cached_property
+    def _controls(self) -> list[Control]:
+        """The replacements of the user's classes with which the original case passes."""
+        case = self.original
+        return [] if case is None else passing_controls(from_value(case.raw), case.seed)
 
     @cached_property
     def _departures(self) -> frozenset[str] | None:

@@ -6,7 +6,8 @@ Random inputs are first made explicit: the nemesis becomes a list of faults, and
 of operations. Greedy shrinking passes then repeat until none makes progress.
 
 Each pass proposes smaller scenarios, called candidates, and keeps one if it violates the same
-property of the same check. With a seeded bug, the correct protocol must also pass it. The passes:
+property of the same check. With a seeded bug, the correct protocol must also pass it, and so must
+the class that a user's class extends, if it passes the original. The passes:
 
 * Remove the faults that had no effect, and end the run soon after the failure.
 * If more than ten faults remain, move those shortly before the violation to the start of the run.
