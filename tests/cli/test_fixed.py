@@ -184,3 +184,53 @@ def test_stored_pass_is_not_reused(splitbrain, tmp_path, verdict, exit_code):
     assert splitbrain("fixed", "before", "--workers", 1).exit_code == exit_code
     again = splitbrain("fixed", "before", "--workers", 1)
     assert ("reusing the results" in again.stderr) == (exit_code == 1)
+
+
+SITES = """\
+from splitbrain.protocols.dissemination.anti_entropy import AntiEntropy
+
+class Sites(AntiEntropy):
+    pass
+"""
+
+
+def store_as_of_an_earlier_release(folder, **changes_of_rows):
+    """Make a campaign's folder say that other code has found a violation in every seed."""
+    identity = json.loads((folder / "campaign.json").read_text())
+    (folder / "campaign.json").write_text(json.dumps(identity | {"version": "1.2.0", "code": "0"}))
+    failure = {"kind": "converged", "check": "converged", "why": "by a rule of that release"}
+    failed = {"verdict": "violated", "failures": [failure], **changes_of_rows}
+    rows = [json.loads(line) | failed for line in (folder / "seeds.jsonl").read_text().splitlines()]
+    (folder / "seeds.jsonl").write_text("".join(f"{json.dumps(row)}\n" for row in rows))
+
+
+@pytest.mark.parametrize(
+    ("protocol", "changes_of_rows", "overrides", "shows_fix"),
+    [
+        ("anti-entropy", {"delivered": 1}, {}, False),
+        ("anti-entropy", {}, {"parameters__period": "40ms"}, True),
+        ("upgraded_sites:Sites", {}, {}, False),
+        ("upgraded_sites:Sites", {"delivered": 1}, {}, True),
+    ],
+    ids=["no code of the user's", "override", "same messages", "other messages"],
+)
+def test_upgrade_alone_shows_no_fix(tmp_path, protocol, changes_of_rows, overrides, shows_fix):
+    (tmp_path / "upgraded_sites.py").write_text(SITES)
+    text = SCENARIO.replace("LOSS", "0%").replace("anti-entropy", protocol)
+    (tmp_path / "half.yaml").write_text(f'{text}release: "1.2"\n')
+    sb.campaign("half.yaml", seeds=3, out="before")
+    store_as_of_an_earlier_release(tmp_path / "before", **changes_of_rows)
+    result = sb.fixed("before", **overrides)
+    assert result.outcome == "passes" and result.passed == shows_fix
+    assert shows_fix or "splitbrain 1.2.0" in result.caveat
+
+
+@pytest.mark.slow
+def test_deadline_that_is_only_excused_since_an_upgrade_shows_no_fix(splitbrain, tmp_path):
+    slow = ("--set", "timeout=7s", "--set", "nodes=3", "--workers", 1)
+    splitbrain("fuzz", "heartbeat", *slow, "--num-seeds", 3, "--out", "before")
+    failure = {"kind": "eventually-perfect", "check": "eventually-perfect", "why": "too late"}
+    store_as_of_an_earlier_release(tmp_path / "before", failures=[failure])
+    done = splitbrain("fixed", "before", "--set", "parameters.interval=900ms", "--workers", 1)
+    assert done.exit_code == 0
+    assert "still misses its deadline" in done.stdout and "has dropped" not in done.stdout

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import html
+import json
 import re
 import sys
 import warnings
@@ -136,6 +137,20 @@ def test_a_limit_of_a_pass_is_named_with_the_verdict(front_end, limit):
         text = FRONT_ENDS[front_end]("limited.yaml")
     assert re.search("^HOLDS: ", text, re.MULTILINE), text
     assert words in " ".join(text.split()), text
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("limit", ["never ran", "caveat", "lossless clients"])
+def test_fixed_prints_every_limit_that_fuzz_prints(limit):
+    scenario, words = LIMITS[limit]
+    Path("limited.yaml").write_text(scenario)
+    command("fuzz", "limited.yaml", "--num-seeds", "3", "--workers", "1", "--out", "before")
+    # A failure that the current code no longer has.
+    failure = {"kind": "error: KeyError", "why": "KeyError", "traceback": []}
+    lines = Path("before/seeds.jsonl").read_text().splitlines()
+    rows = (json.loads(line) | {"verdict": "error", "failures": [failure]} for line in lines)
+    Path("before/seeds.jsonl").write_text("".join(f"{json.dumps(row)}\n" for row in rows))
+    assert words in " ".join(command("fixed", "before", "--workers", "1").split())
 
 
 def test_an_omitted_guarantee_without_a_record_is_still_a_limit():

@@ -23,6 +23,8 @@ from splitbrain._api.failing_runs import guarded_imports
 from splitbrain._api.importable_names import interactive_code
 from splitbrain._api.loading import dotted, load_with
 from splitbrain._api.verdicts import CheckedResult
+from splitbrain._version import __version__
+from splitbrain.report.campaign_brief import limits_of_pass
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.loader import FOLDERS, find, is_search
 from splitbrain.scenarios.model import Scenario
@@ -83,6 +85,8 @@ class FixResult(CheckedResult):
         known_seeds: The seeds that had the failure in the campaign. They are run first.
         known_seeds_run: How many of ``known_seeds`` were run.
         edited_settings: The paths of the settings that make ``scenario_changed`` true.
+        upgrade_caveat: Why the seeds may pass only because splitbrain was upgraded, or "".
+        limits: What a pass does not cover, as the report of a campaign says it.
     """
 
     kind: str
@@ -99,6 +103,8 @@ class FixResult(CheckedResult):
     known_seeds_run: int = 0
     inconclusive_why: str = ""
     edited_settings: tuple[str, ...] = ()
+    upgrade_caveat: str = ""
+    limits: tuple[str, ...] = ()
 
     @property
     def outcome(self) -> Literal["passes", "fails", "unknown"]:
@@ -118,7 +124,7 @@ class FixResult(CheckedResult):
         if self.scenario_changed:
             which = f" ({', '.join(self.edited_settings)})" if self.edited_settings else ""
             return f"the scenario was edited since the campaign{which}"
-        return None if self.changed else _UNCHANGED
+        return (self.upgrade_caveat or None) if self.changed else _UNCHANGED
 
     @property
     def verdict(self) -> Result:
@@ -237,6 +243,7 @@ class FixTrial:
     changed: bool
     scenario_changed: bool
     edits: ScenarioEdits = field(default_factory=ScenarioEdits)
+    has_new_inputs: bool = False  # whether anything differs that the digest of the code omits
 
     @property
     def needed(self) -> int:
@@ -294,13 +301,14 @@ class FixTrial:
 
     def finish(self, folder: Folder) -> FixResult:
         """Write the campaign summary, and decide from the seeds' results whether the fix holds."""
-        reissue(folder.finish()["warnings"])
+        summary = folder.finish()
+        reissue(summary["warnings"])
         new, conclusive = self._count_new_seeds(folder)
         failing = next(filter(self._refutes_fix, folder.rows()), None)
         unusable = (row for row in folder.rows() if not self.known.could_show_in(row))
         untested = Tally(r for r in folder.rows() if r["seed"] not in self.known.searched)
         reasons = (f"seed {row['seed']}: {_why_unusable(row)}" for row in unusable)
-        return FixResult(
+        result = FixResult(
             kind=self.known.kind,
             confidence=self.confidence,
             seeds=new,
@@ -315,7 +323,34 @@ class FixTrial:
             known_seeds_run=sum(seed in folder for seed in self.known.failing_seeds),
             inconclusive_why=next(reasons, untested.rules.gap),
             edited_settings=self.edits.test,
+            upgrade_caveat=self._upgrade_caveat(folder),
         )
+        if result.outcome != "passes":
+            return result
+        folder.add_invariant_notes(summary)
+        return replace(result, limits=tuple(limits_of_pass(summary, self.plan.scenario)))
+
+    def _upgrade_caveat(self, folder: Folder) -> str:
+        """Say why the seeds that failed under another release may pass by another rule alone."""
+        known = self.known
+        if known.version in ("", __version__):
+            return ""
+        since = f"the campaign ran under splitbrain {known.version}"
+        rows = [row for row in folder.rows() if row["seed"] in known.failing_seeds]
+        if any(one["kind"] == "longer-bound" for row in rows for one in row.get("caveats", ())):
+            return f"{since}, and a seed that failed then still misses its deadline"
+        if self.has_new_inputs:
+            return ""
+        job = self.plan.job()
+        if not (job.own or job.programs):
+            return f"{since}, and nothing else has changed"
+        # One digest covers our code and the user's, so it cannot tell whose has changed.
+        if all(row["delivered"] == known.delivered.get(row["seed"]) for row in rows):
+            return (
+                f"{since}, and the seeds that failed deliver as many messages as then, so perhaps "
+                "only a check has changed; fuzz the old code again with this version"
+            )
+        return ""
 
     def _refutes_fix(self, row: dict[str, Any]) -> bool:
         """Return whether a seed's result shows that the fix does not work.
@@ -380,13 +415,13 @@ def fix_trial(
             # A new estimate would give the seeds other faults, which may miss the bug.
             settings.setdefault("time_scale", format_duration(known.time_scale_us))
         plan = plan_for(load_with(original, settings), known.command, settings, metrics=False)
-        changed = bool(overrides) or redefined or plan.identity["code"] != known.code
-        changed = changed or bool(known.inputs and known.inputs.changed())
-        changed = changed or bool(edits.configuration)
+        has_new_inputs = bool(overrides or redefined or edits.configuration)
+        has_new_inputs = has_new_inputs or bool(known.inputs and known.inputs.changed())
+        changed = has_new_inputs or plan.identity["code"] != known.code
         check = CheckName.parse(known.check).id
         if not edits.test and has_lost_bound(known.raw, plan.scenario, check, known.rule):
             edits = replace(edits, test=(f"checks.{check}.bound",))
-        yield FixTrial(known, plan, confidence, changed, bool(edits.test), edits)
+        yield FixTrial(known, plan, confidence, changed, bool(edits.test), edits, has_new_inputs)
 
 
 def _edits_since(

@@ -97,9 +97,9 @@ def command(
 
     Exits with 0 if no seed fails, 1 if one does, 4 if --time ran out first or too few seeds could
     have shown the failure. A pass is no evidence of a fix if nothing has changed since the
-    campaign, or if you changed the test itself by editing the scenario. The report then says so
-    ("caveat" in --json). Editing a server's command, files, env or setup does not count as changing
-    the test.
+    campaign except splitbrain, or if you changed the test itself by editing the scenario. The
+    report then says so ("caveat" in --json). Editing a server's command, files, env or setup does
+    not count as changing the test. Like fuzz, a pass says what it does not cover ("limits").
     """
     from splitbrain._api.fix_verification import fix_trial
     from splitbrain.scenarios.runs.run_directory import ensure_runs_folder
@@ -149,6 +149,7 @@ def command(
         "scenario_changed": result.scenario_changed,
         "verdict": result.outcome,
         "caveat": result.caveat,
+        "limits": list(result.limits),
         "seed": result.failing_seed,
         "failures": result.failures or None,
         "passes_if_halved": result.passes_if_halved,
@@ -192,6 +193,8 @@ def _warn_of_few_failures(known: KnownFailure, needed: int, confidence: float) -
 
 
 def _lines(known: KnownFailure, result: FixResult, rerun: str) -> Iterator[str]:
+    from splitbrain.report.campaign_brief import limit_lines
+
     yield f"before: {known.failures:,} of {known.seeds:,} seeds failed: {known.kind}"
     if result.outcome == "fails":
         kinds = [failure["kind"] for failure in result.failures]
@@ -208,6 +211,7 @@ def _lines(known: KnownFailure, result: FixResult, rerun: str) -> Iterator[str]:
     if result.inconclusive:
         seeds = pluralize(result.inconclusive, "new seed was", "new seeds were")
         yield f"        {seeds} inconclusive and did not count"
+    yield from limit_lines(result.limits)
     if result.caveat is not None:
         yield f"This does not show that the bug is fixed: {result.caveat}."
         return

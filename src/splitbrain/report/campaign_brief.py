@@ -115,12 +115,8 @@ def findings(
         yield from _inconclusive_seeds(summary)
     yield from _warnings(summary)
     remarks = remarks_of(summary, scenario, explained)
-    yield from remarks.lines()
-    yield from note_lines({"notes": filter(has_line_to_paste, summary.get("notes", ()))})
+    yield from limit_lines(_limits(summary, remarks))
     yield from notes
-    if shows_limits(summary):
-        for untested in _gaps(summary):
-            yield from wrapped(untested, "  ")
     if failures:
         yield from reported_needs(failures, may_offer=remarks.remedied is None)
     elif "same_faults" in summary:
@@ -131,6 +127,26 @@ def findings(
         share = 100 * summary["failing"]["interval"]["high"]
         yield f"A bug that shows in fewer than {share:.2g}% of seeds may have been missed."
     yield from remarks.remedy_lines()
+
+
+def _limits(summary: Summary, remarks: Remarks) -> Iterator[str]:
+    """Yield what qualifies the verdict. ``fixed`` and pytest print whatever is added here."""
+    yield from map(remarks.text, remarks.shown)
+    yield from filter(has_line_to_paste, summary.get("notes", ()))
+    if shows_limits(summary):
+        yield from _gaps(summary)
+
+
+def limits_of_pass(summary: Summary, scenario: Scenario) -> list[str]:
+    """Return what `findings` says under a pass, for a caller that has its own rule for passing."""
+    passed = {**summary, "verdict": "ok", "failures": []}
+    return [*_limits(passed, remarks_of(passed, scenario, None))]
+
+
+def limit_lines(limits: Iterable[str]) -> Iterator[str]:
+    """Lay out the limits under a verdict."""
+    for text in limits:
+        yield from note_lines({"notes": [text]}) if has_line_to_paste(text) else wrapped(text, "  ")
 
 
 def remarks_of(summary: Summary, scenario: Scenario | None, explained: str | None) -> Remarks:

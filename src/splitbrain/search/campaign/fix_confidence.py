@@ -70,6 +70,7 @@ class KnownFailure:
         version: The version of splitbrain that ran the campaign.
         rule: The rule that failed; empty if the campaign did not store it.
         written: The data of a short scenario before it was completed, if the campaign stored it.
+        delivered: The number of messages that each of ``failing_seeds`` delivered.
     """
 
     kind: str
@@ -91,6 +92,7 @@ class KnownFailure:
     version: str = field(default="", kw_only=True)
     rule: str = field(default="", kw_only=True)
     written: Mapping[str, Any] | None = field(default=None, kw_only=True)
+    delivered: Mapping[int, int] = field(default_factory=dict, kw_only=True)
 
     def could_show_in(self, row: Row) -> bool:
         """Return whether a seed would have had this failure if it had triggered the bug.
@@ -179,6 +181,7 @@ def known_failure(folder: Path, kind: str | None = None) -> KnownFailure:
         version=str(identity.get("version")),
         rule=firsts[kind].get("rule", ""),
         written=summary.get("written"),
+        delivered={rows[at - 1]["seed"]: rows[at - 1].get("delivered", 0) for at in places[kind]},
     )
 
 
