@@ -30,7 +30,10 @@ from splitbrain.sim.validation import FieldError, did_you_mean
 
 Raw = dict[str, Any]
 _CHECK_OF = {"always": "always", "eventually": "eventually-always"}
-_OPTIONS: Mapping[str, Raw] = {"always": {}, "eventually-always": {"after": "calls"}}
+_OPTIONS: Mapping[str, Raw] = {
+    "always": {"view": "durable"},
+    "eventually-always": {"after": "calls"},
+}
 _BOUND_IN_SCALES = 30  # a miss is examined with a far longer bound; see `missed_deadlines`
 _DEFAULT_SCALE_US = 100 * MS
 _MAIN_MODULES = ("__main__", "__mp_main__")

@@ -9,10 +9,10 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
+from splitbrain.scenarios.checks.advised_results import relaxation, with_relaxation
 from splitbrain.scenarios.checks.checker_inputs import crashed_nodes, stable_from
 from splitbrain.scenarios.checks.definition import Parameters, display_name, monitor_key
-from splitbrain.sim.check.result import Ok, Result
-from splitbrain.sim.validation import unknown_name_error
+from splitbrain.sim.check.result import Ok, Result, Violated
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
@@ -20,20 +20,35 @@ if TYPE_CHECKING:
 NO_PERMANENT_CRASH = "a node that stays down; to test one, set `assumptions: {crashes: stop}`"
 
 
-def parse_after(value: object) -> object:
-    """Parse the event from which a bound counts: the last fault, or also the last call."""
-    if value not in ("faults", "calls"):
-        raise unknown_name_error(value, ("faults", "calls"), "what the bound counts from")
-    return value
-
-
 def check_eventually_always(run: RunResult, p: Parameters) -> Result:
     """Check that a predicate holds from the bound after the last fault, or call, until the end."""
     monitor = run.attached[display_name("eventually-always", p)]
-    from_us = stable_from(run)
+    bound_us, stable_us = p["bound_us"], stable_from(run)
+    idle_us = max([stable_us, *(call.invoked_us for call in run.history)])
     if p["after"] == "calls":
-        from_us = max([from_us, *(call.invoked_us for call in run.history)])
-    return _with_crash_caveat(run, monitor.result(from_us + p["bound_us"]))
+        return _with_crash_caveat(run, monitor.result(idle_us + bound_us))
+    result = monitor.result(stable_us + bound_us)
+    # Counted from the last call, the property would have been in time, or not yet due.
+    if isinstance(result, Violated) and (
+        idle_us + bound_us > run.end_us or monitor.breach_from(idle_us + bound_us) is None
+    ):
+        return _with_late_call_advice(run, result, p)
+    return _with_crash_caveat(run, result)
+
+
+def _with_late_call_advice(run: RunResult, result: Violated, p: Parameters) -> Result:
+    """Offer ``after: calls``, if a call had less than the bound before the property failed."""
+    failed_us = result.counterexample.time_us
+    ages_us = [failed_us - call.invoked_us for call in run.history if call.invoked_us <= failed_us]
+    if not ages_us or min(ages_us) >= p["bound_us"]:
+        return result
+    index = next(
+        index
+        for index, spec in enumerate(run.scenario.checks)
+        if spec.id == "eventually-always" and spec.parameters["that"] == p["that"]
+    )
+    condition = "the property may take as long to hold after a call as after a fault"
+    return with_relaxation(result, relaxation(condition, {f"checks.{index}.after": "calls"}))
 
 
 def check_finally(run: RunResult, p: Parameters) -> Result:

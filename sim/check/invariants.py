@@ -18,8 +18,8 @@ from __future__ import annotations
 import sys
 from array import array
 from bisect import bisect_left
-from collections.abc import Callable, Mapping, Sequence
-from contextlib import suppress
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from functools import partial
 from types import SimpleNamespace
@@ -32,10 +32,11 @@ from splitbrain.protocols.step import durable_state, recovered
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.half_updates import HalfUpdates, copy_containers
-from splitbrain.sim.check.predicates import Pairs, evaluate_predicate, nodes_of_kind
+from splitbrain.sim.check.predicates import AllNodes, Pairs, evaluate_predicate, nodes_of_kind
 from splitbrain.sim.check.probes.type_probe import TypeProbe
 from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.check.step_watchers import add_after_step_callback
+from splitbrain.sim.cluster.state_diff import has_changed
 from splitbrain.sim.programs.lifecycle import AppUsage
 from splitbrain.sim.programs.real_clock import RealClockWatch
 from splitbrain.sim.programs.starting import InvariantErrors
@@ -147,6 +148,18 @@ class ClusterState:
                 up.append((name, node.process))
         return self._hand_over(up)
 
+    @property
+    def all(self) -> AllNodes:
+        """The processes of all nodes. One that is down is as it would recover, before it boots."""
+        self._has_read_durable = True
+        return self._hand_over(AllNodes({name: self._as_it_recovers(name) for name in self._nodes}))
+
+    def _as_it_recovers(self, node: NodeId) -> Any:
+        host = self._nodes[node]
+        if host.up or host.disk is None:
+            return host.process  # a crash has replaced it already
+        return recovered(host.process, host.disk.stored)  # a fault may have changed the disk since
+
     def has_disk_lost(self, node: NodeId, field: str) -> bool:
         """Return whether a disk fault has ever made a node restart without a synced field."""
         disk = self._nodes[node].disk
@@ -198,6 +211,7 @@ class PredicateCheck:
         self._last_answer: str | None = None
         self._real_clock = RealClockWatch("the invariant")
         self._last_crash_or_recovery_us = -1
+        self._undone: dict[NodeId, None] = {}  # the nodes whose crashes have lost unsynced writes
         for node in nodes.values():
             add_after_step_callback(node, self._on_step)
         cluster.lifecycle_observers.append(self._on_node_event)
@@ -238,9 +252,23 @@ class PredicateCheck:
         if kind not in ("crash", "leave"):
             return
         self._unstarted.pop(node, None)
-        try:
-            if not (self._unstarted and self._is_booting()):
+        self._note_lost_writes(self.present._nodes[node])
+        if not (self._unstarted and self._is_booting()):
+            with self._warning_of_error_after_crash():
                 self._after_change((node,), (event,))
+
+    def _note_lost_writes(self, node: Node) -> None:
+        if node.disk is None or node.held is None or node.guest is not None:
+            return
+        kept = durable_state(node.process)
+        lost = {name for name, value in node.held.items() if has_changed(value, kept[name])}
+        if lost - node.disk.lost_fields:  # those were synced, and their steps' output has left
+            self._undone[node.id] = None
+
+    @contextmanager
+    def _warning_of_error_after_crash(self) -> Iterator[None]:
+        try:
+            yield
         except Exception as error:
             # Earlier releases evaluated predicates only after steps, so a working predicate may
             # assume that some node is up.
@@ -359,10 +387,19 @@ class PredicateCheck:
             "what is on disk, use state.stored(node) instead of state.durable(node)"
         )
 
-    def _hint_on_crashed_nodes(self) -> str:
+    def _hint_on_undone_steps(self) -> str:
+        """Point out the durable view, if the predicate may remember a step that was undone."""
+        if not (self._undone and self.present.memory):
+            return ""
+        return (
+            f"a crash of {', '.join(self._undone)} undid steps that were not yet synced, which "
+            "state.memory may remember; to leave such steps out, give this check `view: durable`"
+        )
+
+    def _hint_on_crashed_nodes(self, at_us: int) -> str:
         """Point out unseen durable state, if a violation coincides with a crash or recovery."""
         state = self.present
-        if self._last_crash_or_recovery_us != self.cluster.now or state._has_read_durable:
+        if self._last_crash_or_recovery_us != at_us or state._has_read_durable:
             return ""
         down = [
             name
@@ -472,13 +509,19 @@ class Always(PredicateCheck):
         return len(self._evaluations)
 
     def _after_change(self, nodes: tuple[NodeId, ...], events: tuple[int, ...]) -> None:
-        now = self.cluster.engine.now
-        if self.broken is None and now >= self.from_us:
+        self._check(nodes, events, self.cluster.engine.now)
+
+    def _check(self, nodes: tuple[NodeId, ...], events: tuple[int, ...], at_us: int) -> None:
+        if self.broken is None and at_us >= self.from_us:
             why = self.evaluate_predicate()
             if why is not None:
-                hint = self._hint_on_crashed_nodes() or self._hint_on_unsynced_changes()
+                hint = (
+                    self._hint_on_crashed_nodes(at_us)
+                    or self._hint_on_unsynced_changes()
+                    or self._hint_on_undone_steps()
+                )
                 self.broken = self._evidence(0).violate(
-                    INVARIANT, why, nodes, now, events, explanation=hint
+                    INVARIANT, why, nodes, at_us, events, explanation=hint
                 )
 
     def result(self) -> Result:

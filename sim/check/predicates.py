@@ -160,3 +160,22 @@ class Pairs(list[tuple[str, Any]]):
         if not self:
             raise StopIteration
         return self.pop(0)
+
+
+class AllNodes(list[Any]):
+    """The value of a state's ``all``: a list of processes that can be read like the state."""
+
+    def __init__(self, by_node: Mapping[str, Any]) -> None:
+        super().__init__(by_node.values())
+        self._by_node = by_node
+
+    def __getitem__(self, key: Any) -> Any:
+        return self._by_node[key] if isinstance(key, str) else super().__getitem__(key)
+
+    def values(self) -> list[Any]:
+        """Return the processes."""
+        return list(self)
+
+    def items(self) -> Pairs:
+        """Return ``(node id, process)`` for all nodes."""
+        return Pairs(self._by_node.items())

@@ -23,9 +23,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any, TypeVar, cast
 
+from splitbrain._compat.pickles import completes_old_pickles
 from splitbrain._runtime.broken_subclasses import diagnose
 from splitbrain._runtime.error_attribution import RunError, RunHung, error_location
 from splitbrain._runtime.example_tally import record_simulation
@@ -54,9 +55,14 @@ LifecycleObserver = Callable[[NodeId, str, int], None]
 Completed = Callable[["OperationRecord"], None]
 
 
+@completes_old_pickles()
 @dataclass(slots=True)
 class OperationRecord:
-    """A client operation in the history. Completion time and outcome are None while pending."""
+    """A client operation in the history. Completion time and outcome are None while pending.
+
+    ``crashed`` says whether ``node`` crashed before it answered. Unless the node remembers the
+    call, it then stays pending for ever.
+    """
 
     id: int
     node: NodeId
@@ -64,6 +70,7 @@ class OperationRecord:
     invoked_us: int
     completed_us: int | None = None
     outcome: Outcome | None = None
+    crashed: bool = field(default=False, kw_only=True, repr=False, compare=False)
 
 
 class Cluster:
@@ -345,9 +352,16 @@ class Cluster:
         # A twin has no history of its own.
         if node in self.nodes and node not in self.admin_nodes:
             self.lifecycle.append((now, node, kind))
+            if kind in ("crash", "leave"):
+                self._mark_unanswered_calls(node)
             for observer in self.lifecycle_observers:
                 observer(node, kind, event)
         return event
+
+    def _mark_unanswered_calls(self, node: NodeId) -> None:
+        for record in self.history:
+            if record.outcome is None and record.node == node:
+                record.crashed = True
 
     def trace_message(self, kind: str, envelope: Envelope, **more: Any) -> None:
         """Record a network event, such as a drop or delay, for a message in flight."""

@@ -42,6 +42,8 @@ class Disk:
     stored: dict[str, Any] = field(default_factory=dict)
     unsynced: list[Changes] = field(default_factory=list)
     acknowledged: list[Changes] = field(default_factory=list)
+    writes: int = 0  # how many there have been
+    last_torn_write: int = 0  # the number of the last one of which a power loss kept something
     # Faults can overlap, so the next four fields count the active faults of each kind.
     lying: int = 0
     torn: int = 0
@@ -95,6 +97,7 @@ class Disk:
     def write(self, changes: Changes) -> None:
         """Buffer a write of changed fields. It is not durable until it is synced."""
         self.unsynced.append(changes)
+        self.writes += 1
 
     def sync(self, writes: int) -> None:
         """Make the oldest buffered writes durable; ``writes`` says how many.
@@ -146,6 +149,7 @@ class Disk:
         self.stored.update(kept)
         if kept or len(self.unsynced) > 1:  # otherwise the disk is as the last fsync left it
             self.lost_fields.update(*self.unsynced)
+            self.last_torn_write = self.writes if kept else self.writes - 1
 
     def wipe(self) -> None:
         """Erase all data, pending writes and corruption marks."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field
+from typing import NamedTuple
 
 from splitbrain.protocols.api import ProtocolError
 from splitbrain.protocols.message_dependencies import content_of, dependencies_of
@@ -38,12 +39,22 @@ class EarlySends:
 
     Attributes:
         senders: The nodes that have sent such a message.
+        last_steps: The number of the last step of which a declared message has left, by node.
         stalls: The slow fsyncs during which they did, by node and starting time.
     """
 
     def __init__(self, _cluster: object = None) -> None:
         self.senders: set[str] = set()
+        self.last_steps: dict[str, int] = {}
         self.stalls: dict[tuple[str, int], Stall] = {}
+
+
+class _HeldMessage(NamedTuple):
+    """A message, the number of the write that it waits for, and that of the step that sent it."""
+
+    envelope: Envelope
+    needed: int
+    step: int
 
 
 class EarlyMessages:
@@ -57,7 +68,7 @@ class EarlyMessages:
         self._sends = node.cluster.get_or_create_shared_state(EarlySends)
         self._last_writes: dict[str, int] = {}  # by field
         self._indexed = 0  # the last write that `_last_writes` covers
-        self.held: list[tuple[int, Envelope]] = []  # each with the write that it waits for
+        self.held: list[_HeldMessage] = []
 
     def take_from(
         self,
@@ -79,6 +90,8 @@ class EarlyMessages:
             changed_fields = unsynced[number - synced - 1]
             self._last_writes.update(dict.fromkeys(changed_fields, number))
         self._indexed = written
+        assert self._node.stepping is not None
+        step, _ = self._node.stepping.output_position()
         others: list[Envelope | Reply] = []
         for output in outputs:
             if isinstance(output, Reply):
@@ -91,19 +104,24 @@ class EarlyMessages:
             if needed < written:  # it need not wait for the latest write
                 self._sends.senders.add(self._node.id)
             if needed > synced:
-                self.held.append((needed, output))
+                self.held.append(_HeldMessage(output, needed, step))
                 continue
             if stalled_since_us is not None:
                 self._record_stall(stalled_since_us, output)
-            self._node.cluster.network.transmit(self._node, output)
+            self._send(output, step)
         return others
 
     def release_up_to(self, synced: int) -> None:
         """Send the messages that wait for no write after the one numbered ``synced``."""
-        ready = [envelope for needed, envelope in self.held if needed <= synced]
-        self.held = [(needed, envelope) for needed, envelope in self.held if needed > synced]
-        for envelope in ready:
-            self._node.cluster.network.transmit(self._node, envelope)
+        ready = [message for message in self.held if message.needed <= synced]
+        self.held = [message for message in self.held if message.needed > synced]
+        for message in ready:
+            self._send(message.envelope, message.step)
+
+    def _send(self, envelope: Envelope, step: int) -> None:
+        last_steps = self._sends.last_steps
+        last_steps[self._node.id] = max(step, last_steps.get(self._node.id, 0))
+        self._node.cluster.network.transmit(self._node, envelope)
 
     def _last_needed_write(self, envelope: Envelope) -> int | None:
         """Return the last write to a message's fields, or None if it declares nothing."""

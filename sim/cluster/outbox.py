@@ -91,7 +91,7 @@ class Outbox:
         """Return the messages that wait for an fsync, or that a crash in their step holds back."""
         messages: list[Envelope] = []
         if self._early is not None:
-            messages += [envelope for _, envelope in self._early.held]
+            messages += [message.envelope for message in self._early.held]
         for _, outputs, _ in self._waiting:
             messages += [output for output in outputs if isinstance(output, Envelope)]
         messages += [output for output in self._aborted if isinstance(output, Envelope)]

@@ -15,7 +15,7 @@ from splitbrain.sim.explore.counterexample_paths import (
     path_from_fingerprints,
 )
 from splitbrain.sim.explore.limits import Budget, BudgetExhausted, Progress
-from splitbrain.sim.explore.model import Model
+from splitbrain.sim.explore.model import Model, OmittedCheck
 from splitbrain.sim.explore.properties import Property
 from splitbrain.sim.explore.property_checker import Discovery, PropertyChecker
 from splitbrain.sim.explore.random_walks import Walks, run_pct_search, run_random_walks
@@ -26,6 +26,7 @@ from splitbrain.sim.explore.search import (
     depth_first_search,
     iterative_deepening_search,
 )
+from splitbrain.sim.explore.state import NotInModel
 from splitbrain.sim.explore.state_space import StateSpace
 from splitbrain.sim.explore.verdicts import (
     has_handlers,
@@ -103,7 +104,14 @@ def explore(
             run.search.canonical = Symmetry(run.space).canonical_fingerprint
         return run.execute(reduction=reduction)
 
-    bounded = search(model, time_s, continues=False)
+    while True:
+        try:
+            bounded = search(model, time_s, continues=False)
+            break
+        except NotInModel as error:
+            if not error.property_name:
+                raise
+            model = _without_property(model, error)
     passed_at_end = tuple(
         prop
         for prop in model.properties
@@ -115,6 +123,12 @@ def explore(
     left_s = None if time_s is None else round(max(time_s - bounded.time_s, 0), 1)
     continued = search(model.but(properties=passed_at_end), left_s, continues=True)
     return _merge(bounded, continued)
+
+
+def _without_property(model: Model, error: NotInModel) -> Model:
+    kept = tuple(prop for prop in model.properties if prop.name != error.property_name)
+    omitted = OmittedCheck(error.property_name, str(error))
+    return model.but(properties=kept, omitted=(*model.omitted, omitted))
 
 
 def _merge(bounded: Exploration, continued: Exploration) -> Exploration:

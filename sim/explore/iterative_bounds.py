@@ -44,7 +44,7 @@ def explore_with_growing_bounds(
         time_s -= found.time_s
         # A round is conclusive if it saw every state, and its bound held no timer back.
         is_conclusive = found.exhausted and (timeouts is None or not found.timers_left)
-        is_violated = any(isinstance(found.results[name], Violated) for name in safety)
+        is_violated = any(isinstance(found.results.get(name), Violated) for name in safety)
         if is_conclusive or found.interrupted or is_violated or timeouts is None:
             break
         if found.exhausted:

@@ -290,9 +290,13 @@ class LocalStateTable:
             outcomes.append((lost, down))
         return outcomes
 
+    def recovered_process(self, local: LocalState) -> Any:
+        """Return the process with which a node that is down would restart."""
+        return recovered(self._scratch_processes[local.slot], dict(local.images[0]))
+
     def recovery_transitions(self, local: LocalState) -> Iterator[LocalTransition]:
         """Restart a node from its disk contents and return the possible outcomes."""
-        process = recovered(self._scratch_processes[local.slot], dict(local.images[0]))
+        process = self.recovered_process(local)
         return self.handler_transitions(local._replace(state=snapshot(process), images=()), Start())
 
 

@@ -16,11 +16,13 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Any, Literal
+from functools import wraps
+from typing import Any, Literal, ParamSpec
 
 from splitbrain.sim.explore.history_variables import HistoryVariable
 
 Predicate = Callable[..., Any]
+P = ParamSpec("P")
 Kind = Literal["always", "each", "step", "sometimes", "witness", "eventually"]
 
 
@@ -35,6 +37,8 @@ class Property:
         memory: A history variable. The predicate then receives its entries instead of the state,
             once per distinct history, and may return Unknown.
         at_end: Check terminal states only.
+        is_optional: If it reads what only a simulated run has, such as ``state.memory``, omit it
+            instead of raising an error.
     """
 
     name: str
@@ -44,8 +48,28 @@ class Property:
     fair: bool = False
     memory: HistoryVariable | None = None
     at_end: bool = False
+    is_optional: bool = False
 
 
+def _refusing_use_as_decorator(create: Callable[P, Property]) -> Callable[P, Property]:
+    """Show the line to write to a user whose first guess is ``@sb.always`` on a function."""
+    when = create.__name__
+
+    @wraps(create)
+    def create_or_refuse(*args: P.args, **kwargs: P.kwargs) -> Property:
+        if len(args) < 2 and "predicate" not in kwargs:
+            name = getattr(next(iter(args), None), "__name__", "my_property")
+            raise TypeError(
+                f"sb.{when} is no decorator: it takes a name and a predicate, for the model "
+                f"checker. To state a property of a class, leave the function undecorated, and "
+                f"write this line above the class:\n  @sb.contract({when}=[{name}])"
+            )
+        return create(*args, **kwargs)
+
+    return create_or_refuse
+
+
+@_refusing_use_as_decorator
 def always(
     name: str, predicate: Predicate, *, stable: bool = False, memory: HistoryVariable | None = None
 ) -> Property:
@@ -98,6 +122,7 @@ def witness(name: str, predicate: Predicate) -> Property:
     return Property(name, "witness", predicate)
 
 
+@_refusing_use_as_decorator
 def eventually(name: str, predicate: Predicate, *, fair: bool = False) -> Property:
     """Require every execution to reach a state that satisfies ``predicate`` (liveness).
 

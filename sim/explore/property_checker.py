@@ -14,7 +14,7 @@ from splitbrain.sim.check.predicates import (
 from splitbrain.sim.check.result import Obligation, Unknown, Violated
 from splitbrain.sim.explore.history_variables import HistoryTable
 from splitbrain.sim.explore.properties import Property
-from splitbrain.sim.explore.state import MESSAGES, NODES, State
+from splitbrain.sim.explore.state import MESSAGES, NODES, NotInModel, State
 from splitbrain.sim.explore.state_space import EncodedState, StateSpace
 from splitbrain.sim.explore.termination import NEVER_ENDS, Continuations
 
@@ -232,7 +232,11 @@ class PropertyChecker:
             if prop.at_end and not state.over:
                 continue
             self.counts[prop.name] += 1
-            why = evaluate_predicate(prop.predicate, state)
+            try:
+                why = evaluate_predicate(prop.predicate, state)
+            except NotInModel as error:
+                error.property_name = prop.name if prop.is_optional else ""
+                raise
             if why is not None:
                 self._record_violation(prop, Discovery(code, why))
         for prop in tuple(self._unreached):

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Any, NoReturn
 
 from splitbrain.protocols.api import ProtocolError
 from splitbrain.protocols.values import NodeId
-from splitbrain.sim.check.predicates import Pairs, nodes_of_kind
+from splitbrain.sim.check.predicates import AllNodes, Pairs, nodes_of_kind
 from splitbrain.sim.explore.steps import CRASH, Envelope
 
 if TYPE_CHECKING:
@@ -19,13 +19,24 @@ NODES, WORLD, MESSAGES = 0, 1, 2
 """How much of a state a predicate has read: nodes only, also the environment, or also messages."""
 
 
+class NotInModel(ProtocolError):
+    """A predicate has read something that only the state of a simulated run has.
+
+    Attributes:
+        property_name: The predicate's property, if the search may go on without it.
+    """
+
+    property_name = ""
+
+
 class State:
     """A read-only view of one global state. Do not modify or retain the objects it returns.
 
     The model checker passes a ``State`` to each invariant. A simulated run passes a different
     object, but both support ``state["n1"]``, ``state.processes``, ``state.values()``,
-    ``state.items()``, ``state.of_kind("server")``, ``state.nodes`` and ``state.durable("n1")``. An
-    invariant that uses only these can therefore be both model-checked and simulated.
+    ``state.items()``, ``state.of_kind("server")``, ``state.all``, ``state.nodes`` and
+    ``state.durable("n1")``. An invariant that uses only these can therefore be both model-checked
+    and simulated.
     """
 
     __slots__ = ("_environment_id", "_local_ids", "_message_ids", "_space", "read")
@@ -77,6 +88,15 @@ class State:
         )
 
     @property
+    def all(self) -> AllNodes:
+        """The processes of all non-Byzantine nodes. One that is down is as it would recover."""
+        return AllNodes({node: self._as_it_recovers(node) for node in self.nodes})
+
+    def _as_it_recovers(self, node: NodeId) -> Any:
+        local = self._local_state(node)
+        return self._space.locals.recovered_process(local) if local.state is None else self[node]
+
+    @property
     def nodes(self) -> tuple[NodeId, ...]:
         """The ids of all non-Byzantine nodes, including those that are down."""
         byzantine = self._space.model.byzantine
@@ -112,7 +132,7 @@ class State:
 
         A state of the model does not record how it was reached.
         """
-        raise ProtocolError(
+        raise NotInModel(
             "an invariant reads state.operations, which the model checker does not have; use a "
             "history check such as linearizable, or a history variable and state.history"
         )
@@ -120,16 +140,23 @@ class State:
     @property
     def memory(self) -> NoReturn:
         """Raises ``ProtocolError``: one dict cannot serve the many executions of a search."""
-        raise ProtocolError(
+        raise NotInModel(
             "an invariant reads state.memory, which the model checker does not have; check it in "
             "a simulated run or a campaign, or use Model.record and state.history"
         )
 
     def local_time(self, node: NodeId) -> NoReturn:
         """Raise ``ProtocolError``: local time can be read only in simulated runs."""
-        raise ProtocolError(
+        raise NotInModel(
             f"an invariant calls state.local_time({node!r}), which the model checker does not "
             "have; check this invariant in a simulated run or a campaign"
+        )
+
+    def has_disk_lost(self, node: NodeId, field: str) -> NoReturn:
+        """Raise ``ProtocolError``: a state does not record what its disks have lost."""
+        raise NotInModel(
+            "an invariant calls state.has_disk_lost, which the model checker does not have; check "
+            "this invariant in a simulated run or a campaign"
         )
 
     @property

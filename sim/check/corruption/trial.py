@@ -54,6 +54,9 @@ class _CopiedState(ClusterState):
         self._vocabulary.names["local_time"] = None
         return super().local_time(node)
 
+    def _as_it_recovers(self, node: NodeId) -> Any:
+        return self._snapshots[node].process
+
     def durable(self, node: NodeId) -> dict[str, Any]:
         self._received = True
         return durable_state(self._snapshots[node].process)

@@ -250,6 +250,7 @@ class DeclaredTypes:
     def _infer_state_attribute(self, name: str) -> Types:
         attributes = {
             "processes": _collection(list, self._processes),
+            "all": _collection(list, self._processes),
             "nodes": _from_hint(tuple[str, ...]),
             "operations": _from_hint(list[OperationRecord]),
         }

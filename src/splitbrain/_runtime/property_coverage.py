@@ -7,6 +7,7 @@ so it does not import the simulator.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Mapping
 from typing import Any
 
@@ -14,17 +15,25 @@ HOW_TO_SILENCE = "if that is intended, add `# splitbrain: ignore` to the line"
 
 
 class PropertyCoverage:
-    """The impossible comparisons of several runs. Each run's row has them under ``properties``."""
+    """The impossible comparisons and the inconclusive checks of several runs.
+
+    Each run's row has them under ``properties`` and ``undecided``.
+    """
 
     def __init__(self, rows: Iterable[Mapping[str, Any]] = ()) -> None:
         self._satisfied: set[str] = set()
         self._unrelated: dict[str, str] = {}
         self._cannot_fail: dict[tuple[str, ...], str] = {}
+        self._runs = 0
+        self._undecided = Counter[str]()
         for row in rows:
             self.add(row)
 
     def add(self, row: Mapping[str, Any]) -> None:
         """Add a run."""
+        self._runs += 1
+        undecided = dict.fromkeys(one["check"] for one in row.get("undecided", ()))
+        self._undecided.update(filter(None, undecided))  # "" stands for the rules of no check
         for check, found in row.get("properties", {}).items():
             self._satisfied.update(found.get("satisfied", ()))
             for site, text in found.get("unrelated", {}).items():
@@ -52,4 +61,12 @@ class PropertyCoverage:
             problems.get(site, f"{text}; {HOW_TO_SILENCE}")
             for site, text in self._unrelated.items()
             if site not in self._satisfied
+        ]
+
+    def mostly_undecided(self) -> list[str]:
+        """Name each check that most runs left undecided, for a pass that rests on the others."""
+        return [
+            f"{check} was undecided in {count:,} of {self._runs:,} runs"
+            for check, count in self._undecided.items()
+            if 2 * count > self._runs
         ]

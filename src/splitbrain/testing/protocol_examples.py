@@ -12,6 +12,7 @@ from hypothesis import strategies as st
 from splitbrain._api.importable_names import with_references
 from splitbrain._api.loading import dotted
 from splitbrain.protocols.values import NodeId
+from splitbrain.scenarios.checks.declared_checks import with_declared_checks
 from splitbrain.scenarios.model import AUTO, has_auto
 from splitbrain.scenarios.process.node_kinds import parse_kinds
 from splitbrain.scenarios.reading.errors import ScenarioError
@@ -41,6 +42,7 @@ class ProtocolExamples:
         self._keys = {"nodes": 3, "duration": "10s", "parameters": {}, "checks": [], **given}
         # With `checks="auto"`, the default only spaces the faults, and the bounds set the duration.
         self._derives_duration = has_auto(given.get("checks")) and "duration" not in given
+        self._has_own_checks = "checks" in given
         protocol, nodes, duration = (self._keys[key] for key in ("protocol", "nodes", "duration"))
         if not has_strategy([protocol, nodes]):
             _node_ids(protocol, nodes)  # raises if they are invalid
@@ -65,6 +67,9 @@ class ProtocolExamples:
         title = f"A drawn scenario of {_subject(keys['protocol'])}"
         raw = {"name": "drawn", "title": title, **keys, "link": link}
         raw["faults"] = list(keys.get("faults") or ())
+        if not self._has_own_checks:
+            protocol = with_references(with_named_code(raw["protocol"]))
+            raw = with_declared_checks(raw, {"protocol": protocol})
         raw = _with_settings_applied(raw, seed)
         until_us = parse_duration(raw["duration"]) // 2
         if is_auto:

@@ -9,9 +9,15 @@ from typing import Any
 
 from hypothesis import strategies as st
 
+from splitbrain._api.importable_names import with_references
+from splitbrain._api.loading import dotted
+from splitbrain.scenarios.checks.declared_checks import declared_in, kinds_after
+from splitbrain.scenarios.class_scenarios import scenario_of_class
 from splitbrain.scenarios.loader import lasting_name
 from splitbrain.scenarios.process.core_protocols import core_protocol
 from splitbrain.scenarios.process.registry import PROTOCOLS
+from splitbrain.scenarios.searches.family_choice import choose_family
+from splitbrain.scenarios.searches.table import FAMILY_SEARCHES
 from splitbrain.sim.testing.arguments import Argument, has_strategy
 from splitbrain.sim.testing.strategies import Raw
 from splitbrain.sim.validation import FieldError
@@ -21,6 +27,7 @@ from splitbrain.testing.scenario_examples import ScenarioExamples
 from splitbrain.testing.search import examples
 
 Subject = str | Path | type | Mapping[str, Any]
+_OWN_EXPERIMENT = ("checks", "workload", "traffic", "faults")
 
 
 def scenarios(*subject: Argument[Subject], **keys: Any) -> st.SearchStrategy[Raw]:
@@ -29,6 +36,10 @@ def scenarios(*subject: Argument[Subject], **keys: Any) -> st.SearchStrategy[Raw
     Given a scenario, it generates what ``splitbrain fuzz`` would run: the scenario's load, checks
     and ``draw``, under its nemesis or else ``nemesis: auto``. Given a protocol, it generates a link
     and faults, and takes everything else from ``keys``.
+
+    A class that declares properties with `contract` stands for its search, as it does for `fuzz`.
+    If you pass ``workload``, ``traffic`` or ``faults``, it is treated like any protocol, and its
+    properties are the default ``checks``.
 
     Every argument takes a plain value or a strategy, also within a dict or a list. Functions may be
     lambdas or nested.
@@ -120,7 +131,23 @@ def _generator(
         core = core_protocol(subject)
         hint = f'write "{core.fuzz}"' if core else "give the protocol only once"
         raise FieldError(subject, "a scenario, whose protocol is to be replaced", hint=hint)
-    return ProtocolExamples({"protocol": subject, **keys})
+    keys = {"protocol": subject, **keys}
+    if keys.keys().isdisjoint(_OWN_EXPERIMENT) and (search := _search_with_properties(keys)):
+        name, path = search
+        return ScenarioExamples(name, {path: keys.pop("protocol"), **keys})
+    return ProtocolExamples(keys)
+
+
+def _search_with_properties(keys: Raw) -> tuple[str, str] | None:
+    """Return the search of classes that declare properties, and their path in that search."""
+    plain = {key: value for key, value in keys.items() if not has_strategy(value)}
+    protocol = with_references(with_named_code(plain.get("protocol")))
+    if not declared_in(kinds_after({"protocol": protocol}, {})):
+        return None
+    changes = dotted(with_references(with_named_code(plain)))
+    if isinstance(protocol, str):
+        return scenario_of_class(protocol, changes)
+    return FAMILY_SEARCHES[choose_family(changes)].scenario, "protocol"
 
 
 def _names_protocol(subject: str | Path) -> bool:

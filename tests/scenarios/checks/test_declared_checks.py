@@ -95,9 +95,9 @@ def test_a_subclass_inherits_the_properties_of_all_its_bases():
 @pytest.mark.parametrize(
     ("given", "expected"),
     [
-        (is_up, {"always": {"that": f"{HERE}:is_up"}}),
-        ([is_small], {"always": {"that": f"{HERE}:is_small"}}),
-        ([has_few], {"always": {"that": f"{HERE}:has_few"}}),
+        (is_up, {"always": {"that": f"{HERE}:is_up", "view": "durable"}}),
+        ([is_small], {"always": {"that": f"{HERE}:is_small", "view": "durable"}}),
+        ([has_few], {"always": {"that": f"{HERE}:has_few", "view": "durable"}}),
         ("agreement", "agreement"),
     ],
 )

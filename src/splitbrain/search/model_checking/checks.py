@@ -14,6 +14,7 @@ evaluate fewer rules:
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 from functools import cache, partial
 from typing import TYPE_CHECKING, Any
 
@@ -23,6 +24,7 @@ from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.checker_inputs import is_bundled
 from splitbrain.scenarios.checks.commit import TRANSACTIONS
 from splitbrain.scenarios.checks.convergence import difference, initial_values
+from splitbrain.scenarios.checks.declared_checks import is_declared_function
 from splitbrain.scenarios.checks.histories import model_of
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.process.class_loading import import_object, invariant_of
@@ -71,14 +73,25 @@ def with_checks(model: Model, scenario: Scenario) -> tuple[Model, list[str]]:
                 notes.append(f"the time bound of the check {spec.id}: {_DEPENDS_ON_TIME}")
             continue
         found = _translate(spec, model, scenario)
+        if is_declared_function(spec, scenario.right):
+            found = _as_declared(found, spec)
         if isinstance(found, OmittedCheck):
             omitted.append(found)
-            notes.append(f"the check {spec.id}: {found.why}")
+            notes.append(f"the check {found.name}: {found.why}")
             continue
         if spec.id == "atomic-commit" and spec.parameters.get("bound_us"):
             notes.append(f"the time bound of the check {spec.id}: {_DEPENDS_ON_TIME}")
         model = model.but(properties=(*model.properties, *found))
     return model.but(omitted=(*model.omitted, *omitted)), notes
+
+
+def _as_declared(
+    found: tuple[Property, ...] | OmittedCheck, spec: CheckSpec
+) -> tuple[Property, ...] | OmittedCheck:
+    """Let the search name a class's property and go on, since it was not written for a model."""
+    if isinstance(found, OmittedCheck):
+        return found._replace(name=spec.parameters["that"])
+    return tuple(replace(prop, is_optional=True) for prop in found)
 
 
 def _translate(
