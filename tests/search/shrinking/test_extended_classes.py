@@ -60,4 +60,6 @@ def test_candidate_that_the_users_own_parent_fails_too_has_lost_the_bug():
 
 
 def test_failure_that_the_bundled_class_shares_still_shrinks():
-    assert is_kept(NeverVotes, [*NO_MAJORITY, {"at": "20ms", "for": "1ms", "pause": "n3"}], NO_MAJORITY)
+    assert is_kept(
+        NeverVotes, [*NO_MAJORITY, {"at": "20ms", "for": "1ms", "pause": "n3"}], NO_MAJORITY
+    )
