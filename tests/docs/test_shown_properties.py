@@ -30,6 +30,8 @@ from splitbrain.protocols.commit.two_phase import TwoPhaseCommit
 from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
 from splitbrain.protocols.dissemination.rumor import Publish, RumorMongering
+from splitbrain.scenarios.checks.declared_checks import with_declared_checks
+from splitbrain.scenarios.process.class_loading import clear_class_cache
 from splitbrain.scenarios.reading.yaml import read_yaml
 from splitbrain.search.campaign.invariant_trials import MIN_RUNS, InvariantTrials
 from tests.docs.manual import run_pytest
@@ -439,6 +441,19 @@ def test_lock_property_finds_a_faulty_handover(name, buggy, folder):
     protocol = LOCK_BUGS[name] if buggy else Lock
     scenario = {"protocol": protocol, "nodes": 3, "duration": "10s", **shown}
     assert_fails_only_if(buggy, name, scenario)
+
+
+@covers("docs/contracts.md", "one_holder", "nobody_waits")
+@pytest.mark.parametrize("name", ["one_holder", "nobody_waits"])
+def test_declared_lock_property_finds_a_faulty_handover(name, buggy, folder):
+    block = block_with("docs/contracts.md", "def one_holder(")
+    shown = import_definitions(block, folder)
+    declare = evaluate_call(block, "sb.contract", shown, using=sb.contract)
+    base = LOCK_BUGS[name] if buggy else Lock
+    shown.Declaring = declare(type("Declaring", (base,), {"__module__": "shown"}))
+    clear_class_cache()  # another case has had a class of this name
+    scenario = {"protocol": "shown:Declaring", "nodes": 3, "duration": "10s"}
+    assert_fails_only_if(buggy, name, with_declared_checks(scenario))
 
 
 @covers("sb.load", "one_holder")
