@@ -24,7 +24,13 @@ from splitbrain.scenarios.auto.load import Load
 from splitbrain.scenarios.auto.needs import Needs
 from splitbrain.scenarios.auto.pilot import SCALES_PER_RUN, Pilot, run_pilot
 from splitbrain.scenarios.auto.sampling import Sampler
-from splitbrain.scenarios.auto.small_clusters import describe_size, resized
+from splitbrain.scenarios.auto.small_clusters import (
+    describe_sizes,
+    is_tested_by_listed_crashes,
+    resized,
+    untried_sizes,
+    wants_small_clusters,
+)
 from splitbrain.scenarios.auto.timeline import (
     Timeline,
     draw_timeline,
@@ -110,10 +116,13 @@ class AutoSettings:
             small := resized(self.scenario, environment)
         ):
             settings = replace(self, scenario=small)
-            names.append(describe_size(len(small.nodes)))
+            names.append(describe_sizes(len(small.nodes)))
         scenario, model, scale_us = settings.scenario, settings.model, self.time_scale_us
         draw = self._sampler(rng)
-        load = Load(scenario, Needs.of(scenario.checks), draw)
+        needs = Needs.of(scenario.checks)
+        if settings is not self and is_tested_by_listed_crashes(scenario):
+            needs = replace(needs, permanent_crash=False)  # it would leave nobody to crash
+        load = Load(scenario, needs, draw)
         loads = LoadPlanner(environment, load, self.pilot, scale_us)
         line = loads.plan()
         own_draw = draw.fork("environment")
@@ -200,6 +209,7 @@ class AutoSettings:
             "variations": self._variations(),
             "leader_role": pilot.leader_role or None,
             "not_tried": host.not_tried(),
+            "sizes_not_tried": untried_sizes(self.scenario, pilot.small_sizes),
             **({"no_permanent_crash": True} if lacks_permanent_crash(self.scenario, model) else {}),
         }
 
@@ -323,6 +333,8 @@ class AutoNemesis:
         settings = AutoSettings(drawn, self.pilot(scenario))
         rng = Streams(seed)["auto-nemesis"]
         if as_loaded and (environment := environment_of(base, seed)):
+            if not wants_small_clusters(scenario):
+                environment = replace(environment, nodes=None)
             # An environment's times must suit the protocol, so it ignores a drawn time scale.
             settings = replace(settings, scenario=_with_scale(drawn, base, environment))
             raw = settings.generate_in(environment, rng)

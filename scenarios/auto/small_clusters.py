@@ -1,4 +1,13 @@
-"""Clusters of one and two nodes, in which a single voter decides or every node is needed."""
+"""Clusters of one and two nodes, in which a single voter decides or every node is needed.
+
+Suppose that a gossip class contacts nobody if it has only one peer. An environment with two nodes
+finds that bug, but would also convict a protocol that needs three nodes by design. So a pilot
+without faults decides at which sizes a protocol must work. For a subclass it runs the bundled
+class, because the bug would otherwise remove the size that shows it.
+
+A user's own code, such as a property that reads ``state["n3"]``, may need the usual size. A search
+with such code gets small clusters only with ``draw: {small_clusters: true}``.
+"""
 
 from __future__ import annotations
 
@@ -7,46 +16,146 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import Any
 
-from splitbrain._runtime.text import pluralize
+from splitbrain._runtime.text import join_with_and, pluralize
 from splitbrain.scenarios.auto.fault_model import fault_model
+from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
+from splitbrain.scenarios.checks.declared_checks import is_declared
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
 from splitbrain.scenarios.checks.service_limits import is_raft
-from splitbrain.scenarios.model import Scenario
-from splitbrain.scenarios.reading.draw_syntax import parse_draw
+from splitbrain.scenarios.model import CheckSpec, Scenario
+from splitbrain.scenarios.process.class_under_test import under_test
+from splitbrain.scenarios.reading.draw_syntax import SMALL_CLUSTERS, parse_draw
 from splitbrain.scenarios.reading.drawn_configurations import read_with_draw
 from splitbrain.scenarios.reading.environments import Environment, fixed_paths
 from splitbrain.scenarios.reading.setting_paths import Raw, values_at
 from splitbrain.scenarios.reading.switched_off import is_off
 from splitbrain.scenarios.runner import run_scenario
+from splitbrain.scenarios.runs.code_digest import modules_named
+from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.scenarios.verdict.control import as_bundled
 from splitbrain.scenarios.verdict.simulator import silence
+from splitbrain.sim.faults.faults import Crash
 from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.validation import FieldError
 
 _SIZES = (1, 2)
 _BY_NODE = ("clocks", "node_parameters")
+_BUNDLED_CODE = "splitbrain."
+
+
+def possible_sizes(scenario: Scenario) -> tuple[int, ...]:
+    """Return the small sizes that a scenario's environments draw, if the protocol allows them."""
+    fixed = fixed_paths(scenario)
+    if fixed is None or not Environment(fixed=fixed).may_change("nodes") or scenario.kinds.named:
+        return ()
+    return _SIZES
 
 
 def working_sizes(scenario: Scenario) -> frozenset[int]:
     """Return the small sizes at which a search's protocol must work. This may run a pilot."""
-    fixed = fixed_paths(scenario)
-    if fixed is None or not Environment(fixed=fixed).may_change("nodes") or scenario.kinds.named:
-        return frozenset()
-    if fault_model(scenario).assumptions.max_failures:  # it was chosen for a larger cluster
+    sizes = possible_sizes(scenario)
+    # Such a limit was chosen for a larger cluster.
+    if not sizes or fault_model(scenario).assumptions.max_failures:
         return frozenset()
     if is_raft(scenario):  # a subclass that fails at this size without faults has a bug
-        return frozenset(_SIZES)
-    return frozenset(size for size in _SIZES if _works_without_faults(scenario, size, fixed))
+        return frozenset(sizes)
+    return frozenset(size for size in sizes if _works_without_faults(scenario, size))
 
 
-def _works_without_faults(scenario: Scenario, size: int, fixed: tuple[str, ...]) -> bool:
-    small = resized(scenario, Environment(nodes=size, fixed=fixed))
+def wants_small_clusters(scenario: Scenario) -> bool:
+    """Return whether a search may be reduced to one or two nodes, as far as its user goes."""
+    wanted = (scenario.raw.get("draw") or {}).get(SMALL_CLUSTERS)
+    if wanted is not None:
+        return bool(wanted)
+    return not (scenario.release.keeps_size_for_own_code and _has_added_check(scenario))
+
+
+def for_property_test(scenario: Scenario) -> Scenario:
+    """Switch off the small clusters, unless the test asks for them. Its body may name any node."""
+    if not (scenario.release.keeps_size_for_own_code and possible_sizes(scenario)):
+        return scenario
+    draw = {SMALL_CLUSTERS: False, **scenario.raw["draw"]}
+    return replace(scenario, raw={**scenario.raw, "draw": draw})
+
+
+def untried_sizes(scenario: Scenario, working: Collection[int]) -> dict[str, list[int]]:
+    """Return the small sizes that no seed has, as plain data, if there are any.
+
+    They are ``switched_off`` if ``draw.small_clusters`` would add them, and otherwise ``dropped``.
+    """
+    entries = [one for one in parse_draw(scenario.raw.get("draw")).values() if "nodes" in one.paths]
+    drawn = [entry[index].get("nodes") for entry in entries for index in range(len(entry))]
+    sizes = [size for size in possible_sizes(scenario) if size not in (len(scenario.nodes), *drawn)]
+    switched_off = [] if wants_small_clusters(scenario) else [n for n in sizes if n in working]
+    dropped = [n for n in sizes if n not in working and _is_gap(scenario, n)]
+    found = {"switched_off": switched_off, "dropped": dropped}
+    return {reason: of_reason for reason, of_reason in found.items() if of_reason}
+
+
+def _is_gap(scenario: Scenario, dropped_size: int) -> bool:
+    """Return whether a size may have been dropped because of what the user's class is like."""
+    if dropped_size == 1 and not _has_calls(scenario):
+        return False  # a lone node without calls has nothing to do
+    tested = [under_test(cls) for cls in scenario.kinds.classes]
+    has_own_say = any(one.base is None or one.defaults for one in tested)
+    return has_own_say or bool(fault_model(scenario).assumptions.max_failures)
+
+
+def is_tested_by_listed_crashes(scenario: Scenario) -> bool:
+    """Return whether a search has no calls but lists crashes, as that of a failure detector may."""
+    lists_crash = any(isinstance(fault, Crash) for fault in scenario.faults)
+    return scenario.release.keeps_size_for_own_code and lists_crash and not _has_calls(scenario)
+
+
+def _has_calls(scenario: Scenario) -> bool:
+    return bool(scenario.workload) or scenario.traffic is not None
+
+
+def _has_added_check(scenario: Scenario) -> bool:
+    # An override has set the list of checks or one of its entries, and not only an option.
+    paths = (path.split(".") for path in fixed_paths(scenario) or ())
+    if any(path[0] == "checks" and len(path) <= len(("checks", "index")) for path in paths):
+        return True
+    if any(_is_own(one) and not is_declared(one, scenario.kinds) for one in scenario.checks):
+        return True
+    named = modules_named({key: scenario.raw.get(key) for key in ("sometimes", "metrics")})
+    return any(":" in path and not path.startswith(_BUNDLED_CODE) for path in named)
+
+
+def _is_own(check: CheckSpec) -> bool:
+    """Return whether a check runs a function of the user's."""
+    function = check.parameters.get("that", _BUNDLED_CODE)
+    return check.id not in BUNDLED_CHECKS or not function.startswith(_BUNDLED_CODE)
+
+
+def _works_without_faults(scenario: Scenario, size: int) -> bool:
+    small = resized(scenario, Environment(nodes=size, fixed=fixed_paths(scenario) or ()))
     if small is None:
         return False
     calm = replace(small, nemesis=None, faults=Plan(), metrics=(), sometimes={})
-    with silence():
-        run = run_scenario(calm, 0, trace=False, raises=False, probing="never")
-    # A failure detector is inconclusive here, and after a crash would have no peer left to trust.
+    if not scenario.release.keeps_size_for_own_code:
+        return _passes_as_in_1_2(calm)
+    our_checks = tuple(one for one in calm.checks if not _is_own(one))
+    run = _run(as_bundled(replace(calm, checks=our_checks)))
+    if run.error is not None or run.verdict.verdict == "violated":
+        return False
+    if run.history:
+        return (run.passed or not our_checks) and any(map(has_succeeded, run.history))
+    return size > 1  # a failure detector, for example, has nothing to do without a peer
+
+
+def _passes_as_in_1_2(calm: Scenario) -> bool:
+    """Decide by the class under test and all of its checks, since the seeds' events follow."""
+    try:
+        run = _run(calm)
+    except Exception:  # a property has named a node that is absent
+        return False
     return run.error is None and run.passed and any(map(has_succeeded, run.history))
+
+
+def _run(calm: Scenario) -> RunResult:
+    with silence():
+        return run_scenario(calm, 0, trace=False, raises=False, probing="never")
 
 
 def resized(scenario: Scenario, environment: Environment) -> Scenario | None:
@@ -58,6 +167,8 @@ def resized(scenario: Scenario, environment: Environment) -> Scenario | None:
         if raw.get(key):
             raw[key] = {node: one for node, one in raw[key].items() if node not in absent}
     if raw.get("faults"):
+        if is_tested_by_listed_crashes(scenario):  # the last node takes them over
+            raw["faults"] = _renamed(raw["faults"], absent, scenario.nodes[environment.nodes - 1])
         raw["faults"] = [
             fault for fault in raw["faults"] if _fits(fault, absent, environment.nodes)
         ]
@@ -79,9 +190,11 @@ def resized(scenario: Scenario, environment: Environment) -> Scenario | None:
     return None
 
 
-def describe_size(nodes: int) -> str:
-    """Name the environment of a very small cluster."""
-    return f"a cluster of {pluralize(nodes, 'node')}"
+def describe_sizes(*sizes: int) -> str:
+    """Name the very small clusters with these numbers of nodes."""
+    if len(sizes) == 1:
+        return f"a cluster of {pluralize(sizes[0], 'node')}"
+    return f"clusters of {join_with_and([*map(str, sizes)])} nodes"
 
 
 def _record_without_workload(raw: Raw) -> Raw | None:
@@ -100,6 +213,15 @@ def _record_without_workload(raw: Raw) -> Raw | None:
 def _fits(fault: Raw, absent: Collection[str], size: int) -> bool:
     counts = (target.get("random", 0) for target in fault.values() if isinstance(target, Mapping))
     return not _names(fault, absent) and all(count <= size for count in counts)
+
+
+def _renamed(value: Any, nodes: Collection[str], name: str) -> Any:
+    """Return a part of a scenario's data with ``name`` in place of each of ``nodes``."""
+    if isinstance(value, Mapping):
+        return {key: _renamed(one, nodes, name) for key, one in value.items()}
+    if isinstance(value, list | tuple):
+        return [_renamed(one, nodes, name) for one in value]
+    return name if value in nodes else value
 
 
 def _names(value: Any, nodes: Collection[str]) -> bool:

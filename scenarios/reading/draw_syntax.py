@@ -40,6 +40,8 @@ DROPPED_CHECKS = "checks-"
 """The key under which an aimed case lists the ids of checks that do not apply to it."""
 DEALING = "bundled_dealing"
 """``{except: [NAME, ...]}``: all other entries are `dealt`."""
+SMALL_CLUSTERS = "small_clusters"
+"""True or false: whether an environment may reduce the cluster to one or two nodes."""
 WHEN_OFF = "bundled_off"
 """``{NAME: settings}``: what ``draw.NAME=off`` sets besides the entry's first alternative."""
 
@@ -152,6 +154,8 @@ def _parse_entry(name: str, value: object) -> Dimension | None:
             case {"except": [*words]} | {"names": [*words]} if all(type(w) is str for w in words):
                 return None
         raise FieldError(value, "{except: [...]}, with the paths that no environment changes")
+    if name == SMALL_CLUSTERS and isinstance(value, bool):
+        return None
     if name == WHEN_OFF:
         if isinstance(value, Mapping) and all(isinstance(one, Mapping) for one in value.values()):
             return None

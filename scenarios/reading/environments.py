@@ -65,6 +65,7 @@ class Environment:
         cuts_leaders: Whether each new leader is cut off in turn.
         nodes: The size of a very small cluster, or None for the size that the search draws.
         has_default_options: Whether the class keeps its defaults, instead of drawn options.
+        needs_nemesis: Whether no drawn setting may switch off the nemesis, which applies ``nodes``.
         fixed: The paths of the settings that the environment must leave as they are.
     """
 
@@ -77,6 +78,7 @@ class Environment:
     cuts_leaders: bool = False
     nodes: int | None = None
     has_default_options: bool = False
+    needs_nemesis: bool = False
     fixed: tuple[str, ...] = ()
 
     def may_change(self, *paths: str) -> bool:
@@ -96,6 +98,8 @@ class Environment:
         if "traffic.machine" in paths and self.mostly_reads:  # not every machine has a read
             return True
         if sections == {"faults"}:  # the environment has its own, and too many mask each other
+            return True
+        if "nemesis" in sections and self.needs_nemesis:
             return True
         if "workload" in sections and self.load == "idle":  # an operator would wake the cluster
             return True
@@ -143,6 +147,7 @@ def environment_of(scenario: Scenario, seed: int) -> Environment | None:
         cuts_leaders=deal("leaders", _MOST),
         nodes=nodes,
         has_default_options=needs_defaults or deal("options", _HALF),
+        needs_nemesis=needs_defaults and scenario.release.keeps_size_for_own_code,
         fixed=fixed,
     )
 

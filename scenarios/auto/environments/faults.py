@@ -19,6 +19,7 @@ from splitbrain.scenarios.auto.environments.loads import OUTAGE_AFTER_IDLE
 from splitbrain.scenarios.auto.fault_model import FaultModel
 from splitbrain.scenarios.auto.pilot import Pilot
 from splitbrain.scenarios.auto.sampling import Sampler
+from splitbrain.scenarios.auto.small_clusters import is_tested_by_listed_crashes
 from splitbrain.scenarios.auto.timeline import Timeline
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.class_loading import is_bundled_protocol
@@ -132,11 +133,13 @@ class EnvironmentFaults:
             "none", "stop"
         )
         restarts = may_restart and self.draw.chance()
+        # A crash could undo a slow first boot, but NFD-S counts heartbeats from a common start.
+        earliest_us = grain_us if is_tested_by_listed_crashes(self.scenario) else 0
         for period in periods:
             # Without a gap, the writes of one period would also wait for the next.
             until_us = period["until_us"] - grain_us
             yield f.Disk(
-                at_us=period["at_us"],
+                at_us=max(period["at_us"], earliest_us),
                 until_us=until_us,
                 targets=node,
                 kind="slow",

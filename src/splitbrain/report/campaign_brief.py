@@ -31,11 +31,13 @@ from splitbrain.report.remarks import Remarks
 from splitbrain.report.run_summary import without_module
 from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import coloured
+from splitbrain.scenarios.auto.small_clusters import describe_sizes
 from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.own_liveness import NO_PERMANENT_CRASH
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.reading.draw_syntax import SMALL_CLUSTERS
 from splitbrain.scenarios.reading.environments import describe_environment
 
 Summary = Mapping[str, Any]
@@ -367,7 +369,7 @@ def _unseen_events(coverage: Summary) -> list[str]:
 
 
 def not_tried_lines(summary: Summary, *, is_brief: bool = False) -> Iterator[str]:
-    """Say which faults ``nemesis: auto`` or twins left out of a campaign without failures."""
+    """Say which faults and cluster sizes a campaign without failures has left out."""
     # A scenario can list or draw faults of a kind that its nemesis leaves out.
     counts = summary.get("coverage", {}).get("faults", {})
     effective = {kind for kind, count in counts.items() if count["bit"]}  # "bit": took effect
@@ -386,6 +388,15 @@ def not_tried_lines(summary: Summary, *, is_brief: bool = False) -> Iterator[str
         yield f"not tried: {what} faults{advice}"
     if summary.get("auto_nemesis", {}).get("no_permanent_crash") and not summary["failures"]:
         yield f"not tried: {NO_PERMANENT_CRASH}"
+    sizes = (
+        {} if summary["failures"] else summary.get("auto_nemesis", {}).get("sizes_not_tried", {})
+    )
+    if "dropped" in sizes:
+        yield f"not tried: {describe_sizes(*sizes['dropped'])}"
+    if "switched_off" in sizes:
+        clusters = describe_sizes(*sizes["switched_off"])
+        settings = f"--set draw.{SMALL_CLUSTERS}=true, or draw__{SMALL_CLUSTERS}=True in Python"
+        yield f"not tried: {clusters}; pass {settings}"
     # A pass with twins reads like one against any Byzantine node, but no validation was needed.
     if "twin" in counts and not summary["failures"]:
         yield "not tried: forged or invalid messages; a twin equivocates, but follows the protocol"

@@ -265,7 +265,7 @@ def test_leader_that_counts_its_unflushed_entry_is_told_from_one_that_does_not()
 @pytest.mark.slow
 def test_hypothesis_examples_have_environments():
     example = find(
-        scenarios("fuzz-raft"),
+        scenarios("fuzz-raft", draw__small_clusters=True),
         lambda one: one["nodes"] == 1,
         settings=settings(max_examples=500, database=None, derandomize=True, phases=["generate"]),
     )
