@@ -388,9 +388,8 @@ def not_tried_lines(summary: Summary, *, is_brief: bool = False) -> Iterator[str
         yield f"not tried: {what} faults{advice}"
     if summary.get("auto_nemesis", {}).get("no_permanent_crash") and not summary["failures"]:
         yield f"not tried: {NO_PERMANENT_CRASH}"
-    sizes = (
-        {} if summary["failures"] else summary.get("auto_nemesis", {}).get("sizes_not_tried", {})
-    )
+    untried = summary.get("auto_nemesis", {}).get("sizes_not_tried", {})
+    sizes = {} if summary["failures"] else untried
     if "dropped" in sizes:
         yield f"not tried: {describe_sizes(*sizes['dropped'])}"
     if "switched_off" in sizes:

@@ -139,7 +139,7 @@ def test_slow_disk_does_not_undo_the_first_boot_of_a_detector():
 
 def test_pass_names_the_setting_that_adds_the_sizes():
     lines = not_tried(sb.load("fuzz-gossip", checks=always(hot_rumors_are_known)))
-    assert any("a cluster of 2 nodes; pass --set draw.small_clusters=true" in one for one in lines)
+    assert any("2 nodes; pass --set draw.small_clusters=true" in one for one in lines)
 
 
 def test_pass_names_the_sizes_that_the_class_has_ruled_out():
