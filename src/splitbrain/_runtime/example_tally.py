@@ -17,13 +17,26 @@ from __future__ import annotations
 import atexit
 import sys
 import warnings
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
-from typing import Any, Literal
+from typing import Any, Literal, NamedTuple
 
 from splitbrain._runtime.method_coverage import MethodCoverage
 from splitbrain._runtime.property_coverage import PropertyCoverage
 from splitbrain._runtime.rule_coverage import RuleCoverage
+
+
+class Origin(NamedTuple):
+    """A scenario with a nemesis or draws, a seed, and the data that this seed draws from it."""
+
+    template: Any
+    seed: int
+    raw: Mapping[str, Any]
+
+    def has_drawn(self, example: Mapping[str, Any]) -> bool:
+        """Return whether an example is that data, apart from its faults, and not a test's edit."""
+        keys = {*example, *self.raw} - {"faults", "seeds", "release"}
+        return all(example.get(key) == self.raw.get(key) for key in keys)
 
 
 @dataclass(slots=True)
@@ -54,6 +67,8 @@ class Tally:
         has_foreign_examples: Whether another release drew the examples that Hypothesis has saved.
         remarks: Lines for pytest's summary that are not about this test in particular.
         caveat_rows: For each run that was checked, what it did not check; see `CaveatCounts`.
+        passed_runs: The `PassedRuns` of each scenario, by its id.
+        origin: Where the latest example of a bundled scenario or a file came from.
         timers: For each class of timer that a `ClusterMachine` saw set, whether one has expired.
         has_load: Whether a `ScenarioMachine` gave its protocol something to do in some example.
         call_sites: What the test does with the runs that each call of ``check`` returns.
@@ -81,6 +96,8 @@ class Tally:
     invariant_trials: Any = None
     deadlines: dict[str, set[int]] = field(default_factory=dict[str, set[int]])
     caveat_rows: list[dict[str, Any]] = field(default_factory=list[dict[str, Any]])
+    passed_runs: dict[int, Any] = field(default_factory=dict[int, Any])
+    origin: Origin | None = None
     timers: dict[str, bool] = field(default_factory=dict[str, bool])
     has_load: bool = False
     call_sites: dict[str, Any] = field(default_factory=dict[str, Any])

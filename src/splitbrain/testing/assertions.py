@@ -36,6 +36,7 @@ from splitbrain.testing.messages import (
     under_hypothesis,
     violation_message,
 )
+from splitbrain.testing.pass_limits import record_run
 from splitbrain.testing.repeat_commands import note_how_to_repeat, repeat_if_test_fails
 
 __all__ = ["check", "check_regression", "run"]
@@ -171,6 +172,10 @@ def assert_and_count(
     with outside_deadline():  # counting forks if an invariant seems unable to fail
         is_conclusive = count_example(result, tally)
         tally.caveat_rows.append(caveat_row(result))  # a seed alone would not repeat the example
+        template, drawn = result.scenario, result.scenario.drawn
+        if (origin := tally.origin) is not None and origin.has_drawn(scenario):
+            template, drawn = origin.template, origin.template.for_seed(origin.seed).drawn
+        record_run(tally.passed_runs, template, result, drawn)
     return result, is_conclusive
 
 

@@ -32,7 +32,7 @@ from splitbrain._compat import finder
 from splitbrain._compat.keywords import translate_keywords
 from splitbrain._runtime.example_tally import OPEN, Tally, current_tally
 from splitbrain._runtime.manual import with_manual_paths
-from splitbrain.testing.caveat_summary import CaveatRows, caveat_lines
+from splitbrain.testing.caveat_summary import CaveatRows, caveat_lines, limit_lines
 from splitbrain.testing.session import SESSIONS, Session
 from splitbrain.testing.vacuous_seeds import REMARK, VacuousSeeds
 
@@ -224,6 +224,7 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
         )
         from splitbrain.testing.fixtures import ScenarioRunner
         from splitbrain.testing.messages import caveat_row
+        from splitbrain.testing.pass_limits import record_run
 
         __tracebackhide__ = True
         current_tally(MARK).add()
@@ -251,6 +252,7 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
                 # Avoid the record_property fixture, which warns under the default junit_family.
                 request.node.user_properties.extend(runs.properties(result).items())
             current_tally(MARK).caveat_rows.append({"seed": number, **caveat_row(result)})
+            record_run(current_tally(MARK).passed_runs, loaded, result, result.scenario.drawn)
             if not must_pass:
                 return result
             vacuous_seeds = request.config.stash[_VACUOUS]
@@ -374,6 +376,7 @@ def pytest_terminal_summary(terminalreporter: Any) -> None:
         if name == _NOT_TRIED
     ]
     lines += caveat_lines(terminalreporter.stats.get("passed", ()))
+    lines += limit_lines(terminalreporter.stats.get("passed", ()))
     lines += (
         f"splitbrain: {text}"
         for reports in terminalreporter.stats.values()

@@ -25,7 +25,7 @@ from hypothesis import strategies as st
 
 from splitbrain._api.loading import dotted, load_with
 from splitbrain._runtime.error_attribution import RunError
-from splitbrain._runtime.example_tally import OPEN, Tally, record_not_tried
+from splitbrain._runtime.example_tally import OPEN, Origin, Tally, record_not_tried
 from splitbrain.scenarios.auto.generator import lacks_permanent_crash
 from splitbrain.scenarios.auto.small_clusters import for_property_test
 from splitbrain.scenarios.checks.own_liveness import NO_PERMANENT_CRASH
@@ -105,6 +105,8 @@ class ScenarioExamples:
             record_not_tried(NO_PERMANENT_CRASH)
         if self._latest.template is not template or self._latest.seed != seed:
             self._latest = _Drawn(template, seed, self._with_all_faults(template, seed))
+        if OPEN:
+            OPEN[-1].origin = Origin(template, seed, self._latest.raw)
         raw: Raw = draw_nested(self._latest.raw, draw)  # a copy, which the test may change
         # The scenario's checks may count on its required faults.
         faults = [
