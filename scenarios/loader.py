@@ -24,6 +24,13 @@ from typing import Any, cast
 
 from splitbrain._runtime.hash_seed import pin_hash_seed
 from splitbrain._user_warnings import warn_user
+from splitbrain.scenarios.check_origins import (
+    CHECK_ORIGINS,
+    INFERRED,
+    listed_checks,
+    recorded_origins,
+    with_origin,
+)
 from splitbrain.scenarios.checks.declared_checks import (
     declared_in,
     kinds_after,
@@ -51,7 +58,6 @@ from splitbrain.scenarios.reading.graphs import GRAPH_OPTIONS, names_graph, warn
 from splitbrain.scenarios.reading.likely_mistakes import ambiguous_links, misplaced_keys
 from splitbrain.scenarios.reading.overrides import (
     format_assignment,
-    overridden_checks,
     parse_assignment,
     with_overrides,
 )
@@ -64,7 +70,7 @@ from splitbrain.scenarios.reading.yaml import (
     read_yaml,
 )
 from splitbrain.scenarios.reading.yaml_events import UnreadableError
-from splitbrain.scenarios.releases import KEY, release_in
+from splitbrain.scenarios.releases import KEY, release_in, release_overrides
 from splitbrain.scenarios.runs.fitting_record import follows_pilot
 from splitbrain.scenarios.searches.class_fitting import (
     fitted_data,
@@ -72,7 +78,7 @@ from splitbrain.scenarios.searches.class_fitting import (
     portable_file_for,
 )
 from splitbrain.scenarios.searches.files import PORTABLE, file_in_release
-from splitbrain.scenarios.searches.own_checks import with_overrides_recorded, with_own_checks
+from splitbrain.scenarios.searches.own_checks import with_overrides_recorded
 from splitbrain.scenarios.searches.table import CORE_PORTABLE_FILES, SEARCHES, STORE_SEARCH
 from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.programs.command.keys import remembering_trust
@@ -162,13 +168,52 @@ def _load_bundled(name: str) -> Scenario | None:
         return from_bytes(path.read_bytes(), path)
 
 
-def _original_of(raw: Mapping[str, Any]) -> Original | None:
-    """Compute `Scenario.original`.
+def _is_example(name: str) -> bool:
+    """Return whether a name is that of a bundled scenario whose bounds suit only its own settings.
 
-    A search records its overrides in ``fitted``, and the bounds of a lesson are part of its task.
+    A search records its own checks, and the bounds of a lesson are part of its task.
     """
-    original = bundled_original(raw)
-    if original is None or original.name in groups()["lessons"] or is_search(original.name):
+    folders = [folder for folder, names in groups().items() if name in names]
+    return bool(folders) and "lessons" not in folders and not is_search(name)
+
+
+def _is_bundled_example(path: Path) -> bool:
+    return _is_example(path.stem) and path.resolve() == find(path.stem).resolve()
+
+
+def _with_example_recorded(raw: dict[str, Any], path: Path) -> dict[str, Any]:
+    """Record that a bundled example wrote these checks. A copy of its file is the user's."""
+    return with_origin(raw, path.stem, listed_checks(raw)) if _is_bundled_example(path) else raw
+
+
+def _example_named_like(raw: Mapping[str, Any]) -> Scenario | None:
+    """Return the example that releases up to 1.2 took for the origin of a scenario's data."""
+    return bundled_original(raw) if _is_example(str(raw.get("name"))) else None
+
+
+def stored_overrides(raw: Mapping[str, Any], version: object) -> dict[str, str]:
+    """Return those of the `release_overrides` that make a difference to this data."""
+    overrides = release_overrides(raw, version)
+    if CHECK_ORIGINS in overrides and _example_named_like(raw) is None:
+        del overrides[CHECK_ORIGINS]
+    return {key: value for key, value in overrides.items() if key not in raw}
+
+
+def _recorded_original(raw: Mapping[str, Any]) -> Original | None:
+    """Compute `Scenario.original`."""
+    if raw.get(CHECK_ORIGINS) == INFERRED:
+        return _original_of(raw)
+    example = next(filter(_is_example, recorded_origins(raw)), "")
+    return _compared_with(_load_bundled(example), raw)
+
+
+def _original_of(raw: Mapping[str, Any]) -> Original | None:
+    """Infer `Scenario.original`. The pickles of 1.2 name this function."""
+    return _compared_with(_example_named_like(raw), raw)
+
+
+def _compared_with(original: Scenario | None, raw: Mapping[str, Any]) -> Original | None:
+    if original is None:
         return None
     # Another class is what is tested, and no setting that our file could be unfair to.
     differences = differences_from(original, raw).items()
@@ -246,7 +291,11 @@ def load(name_or_path: str | Path) -> Scenario:
     path = find(name_or_path)
     if path.parent == PORTABLE:
         return _load_search(name_or_path, {}, prefers_portable=True)
-    scenario = _warn_of_likely_mistakes(from_bytes(_content(path), path))
+    if _is_bundled_example(path):
+        scenario = from_value(_with_example_recorded(read_raw(path), path), path)
+    else:
+        scenario = from_bytes(_content(path), path)
+    _warn_of_likely_mistakes(scenario)
     return _with_origin(scenario, name_or_path, {}) if is_search(name_or_path) else scenario
 
 
@@ -315,25 +364,15 @@ def scenario_of(
     if rereads_graph and isinstance(topology, str) and names_graph(topology):
         raw["topology"] = {"graph": topology}
     path = find(wanted)
-    return _warn_of_likely_mistakes(from_value(_overridden(raw, changes), path))
-
-
-def _overridden(raw: Mapping[str, Any], changes: Mapping[str, Any]) -> dict[str, Any]:
-    """Apply overrides. One that repeats an example's own bound makes that bound the user's."""
-    data = with_overrides(raw, changes)
-    checks = raw.get("checks")
-    listed = checks if isinstance(checks, list) else []
-    repeated = [entry for entry in overridden_checks(data, changes) if entry in listed]
-    if repeated and _original_of(data) is not None:
-        return with_own_checks(data, repeated)
-    return data
+    data = with_overrides(_with_example_recorded(raw, path), changes)
+    return _warn_of_likely_mistakes(from_value(data, path))
 
 
 def _with_more_changes(scenario: Scenario, changes: Mapping[str, Any]) -> Scenario:
     """Apply overrides to a loaded scenario. A search is built again, if they affect how."""
     origin = scenario.origin
     if origin is None or origin.raw != scenario.raw:
-        return from_value(_overridden(scenario.written, changes), scenario.source)
+        return from_value(with_overrides(scenario.written, changes), scenario.source)
     earlier = {path: value for path, value in origin.changes.items() if path not in changes}
     is_portable = follows_pilot(scenario.raw)
     has_other_properties = declared_in(kinds_after(scenario.raw, changes)) != declared_in(
@@ -351,7 +390,7 @@ def _load_search(name: str | Path, changes: Mapping[str, Any], prefers_portable:
     path = find(name)
     if path.parent == PORTABLE:
         return _with_origin(_load_portable(name, path.stem, changes), name, changes)
-    raw = read_raw(file_in_release(path, release_in(changes)))
+    raw = _with_example_recorded(read_raw(file_in_release(path, release_in(changes))), path)
     portable_file = portable_file_for(raw, changes)
     is_preferred = prefers_portable and raw["name"] in CORE_PORTABLE_FILES
     # A copy of the bundled source, for example, extends nothing but takes the same parameters.
@@ -447,10 +486,12 @@ def from_value(raw: object, source: Path | None = None, lines: Positions | None 
     file = str(source) if source is not None else _IN_MEMORY
     try:
         data = _without_shadowed_alias(_as_scenario(raw), source)
+        if data.get(CHECK_ORIGINS) == INFERRED and _example_named_like(data) is None:
+            del data[CHECK_ORIGINS]
         scenario = _read_or_correct(data, source)
     except FieldError as error:
         raise ScenarioError(_problems(error.errors, file, lines)) from None
-    scenario = replace(scenario, find_original=_original_of)
+    scenario = replace(scenario, find_original=_recorded_original)
     if scenario.kinds.has_asyncio:
         pin_hash_seed()
     if scenario.nemesis == AUTO or _may_draw_nemesis(scenario):

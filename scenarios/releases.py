@@ -56,6 +56,7 @@ from collections.abc import Mapping
 from typing import Any, NamedTuple
 
 from splitbrain._version import __version__
+from splitbrain.scenarios.check_origins import CHECK_ORIGINS, INFERRED
 from splitbrain.sim.validation import FieldError
 
 KEY = "release"
@@ -454,12 +455,18 @@ def release_in(data: Mapping[str, Any]) -> Release:
 def release_overrides(stored: Mapping[str, Any], version: object) -> dict[str, str]:
     """Return the overrides under which a scenario runs as it did when ``version`` stored it.
 
-    A scenario that names a release keeps it, because that is the one it ran with.
+    A scenario that names a release keeps it, because that is the one it ran with. Up to 1.2, none
+    recorded whose its bounds are, whatever release it names.
     """
-    if stored.get(KEY) is not None:
-        return {KEY: stored[KEY]}
+    overrides = {}
     release = _release_of(version)
-    return {KEY: str(release)} if release is not None and release < CURRENT else {}
+    if stored.get(KEY) is not None:
+        overrides[KEY] = stored[KEY]
+    elif release is not None and release < CURRENT:
+        overrides[KEY] = str(release)
+    if release is not None and release < (1, 3) and CHECK_ORIGINS not in stored:
+        overrides[CHECK_ORIGINS] = INFERRED
+    return overrides
 
 
 def as_stored_by(stored: Any, version: object) -> Any:

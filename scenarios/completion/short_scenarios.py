@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from splitbrain.protocols.machines import is_read_only
+from splitbrain.scenarios.check_origins import DERIVED, with_origin
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.deadline_advice import deadline_us
 from splitbrain.scenarios.completion.auto_checks import complete_checks
@@ -111,8 +112,9 @@ def _complete(written: Raw, data: Raw, profile: Profile, source: Path | None) ->
     entries, omitted = complete_checks(_items(data), guarantees, draft, conditions)
     if "checks" in data:
         data["checks"] = [entry.data for entry in entries]
-    scenario = read_with_draw(data, source)
     assumed = {key: value for key, value in data.items() if value != written.get(key)}
+    ours = [entry.data for entry in entries if entry.has_derived_bound]
+    scenario = read_with_draw(with_origin(data, AUTO if is_auto else DERIVED, ours), source)
     derived = [
         index
         for index, (spec, entry) in enumerate(zip(scenario.checks, entries, strict=True))

@@ -35,6 +35,7 @@ from math import prod
 from pathlib import Path
 from typing import Any
 
+from splitbrain.scenarios.check_origins import SEARCH, recorded_origins, with_origin
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.aimed_cases import EMPTY, AimedCase
 from splitbrain.scenarios.reading.dealing import dealt
@@ -226,6 +227,8 @@ class _ConfigurationSpace:
         paths = {}
         for name, case in cases.items():
             raw, paths[name] = case.apply(raw)
+            if SEARCH in recorded_origins(raw):
+                raw = with_origin(raw, SEARCH, case.appended.get("checks", ()))
         if not all(case.is_met_by(raw) for case in cases.values()):
             return None
         # The shrinker may change what the record lists with several values, so it lists what the

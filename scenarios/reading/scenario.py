@@ -16,6 +16,7 @@ from splitbrain.protocols.clients.session_client import SessionClient
 from splitbrain.protocols.derived_defaults import fix_defaults
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
+from splitbrain.scenarios.check_origins import CHECK_ORIGINS, parse_origins
 from splitbrain.scenarios.checks.activity_hints import activity_hint
 from splitbrain.scenarios.checks.check_hints import CheckHints
 from splitbrain.scenarios.checks.parse import check_names, parse_checks
@@ -91,8 +92,8 @@ KEYS = (
     *("name", "title", "text", "protocol", "parameters", "node_parameters", "nodes", "topology"),
     *("link", "service", "inbox", "disk", "clocks", "workload", "traffic", "faults", "nemesis"),
     *("checks", "metrics", "duration", "seeds", "unavailable_after", "random_ties", "mistake"),
-    *("sometimes", "draw", "drawn", FITTED, "assumptions", "time_scale", "simpy", "release"),
-    *(LOSS_UNTIL, ENDS_EARLY),
+    *("sometimes", "draw", "drawn", FITTED, CHECK_ORIGINS, "assumptions", "time_scale", "simpy"),
+    *("release", LOSS_UNTIL, ENDS_EARLY),
 )
 """The top-level keys of a scenario file."""
 REQUIRED_KEYS = ("protocol", "nodes", "duration")
@@ -173,6 +174,7 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
     for key in ("draw", "drawn"):  # only their syntax: paths and values need a valid scenario
         fields.read_optional(key, parse_draw, None)
     fields.read_optional(FITTED, parse_fitting, None)
+    fields.read_optional(CHECK_ORIGINS, parse_origins, None)
     # Decide this here, because a campaign or a replay drops the metrics, and must end alike.
     is_measured = bool(values["metrics"] or values["sometimes"])
     values["ends_early"] = fields.read_optional(ENDS_EARLY, parse_flag, False) and not is_measured

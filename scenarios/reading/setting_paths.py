@@ -23,6 +23,7 @@ from itertools import chain
 from typing import Any
 
 from splitbrain._runtime.parameters import key_aliases
+from splitbrain.scenarios.check_origins import listed_checks, with_origins_following
 from splitbrain.scenarios.model import AUTO, has_auto
 from splitbrain.scenarios.process.node_kinds import parse_kinds
 from splitbrain.scenarios.process.parameters import has_custom_parser, parameter_names
@@ -58,7 +59,7 @@ def with_values(
     for dotted, value in values.items():
         container, path = _locate(changed, dotted)
         container[path[-1]] = deepcopy(value)
-    return changed
+    return with_origins_following(changed, listed_checks(raw))
 
 
 def values_at(raw: Mapping[str, Any], paths: Iterable[str]) -> Raw:

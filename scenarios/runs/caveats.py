@@ -19,6 +19,8 @@ not seen to hold; or, under the user's settings, a bundled scenario needed a lon
 own, or one of its faults had no effect."""
 BOUND_FACTOR = "bound_factor"
 """The fact of a check that holds only with this multiple of its time: a ``longer-bound``."""
+MET_AFTER = "met_after_us"
+"""The fact of such a check that gives the least bound which its longer run meets."""
 SERVICE_CAVEATS = (
     "service-not-checked",
     "service-not-owed",

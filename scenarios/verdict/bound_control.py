@@ -1,4 +1,4 @@
-"""The experiment for every guarantee whose deadline the user has not written.
+"""The experiments for every guarantee whose deadline the user has not written.
 
 A run may have missed a deadline that we chose for other settings, or it may not have been seen to
 meet a guarantee for which we know no deadline at all. Both are settled by a longer bound and by
@@ -18,28 +18,39 @@ from splitbrain.scenarios.verdict.simulator import Simulator
 
 
 @dataclass
+class DeadlineControl(Experiment):
+    """Withdraws each ``missed`` deadline that is unfair."""
+
+    name = "deadline-control"
+    missed: list[Deadline]
+
+    @classmethod
+    def owed_by(cls, run: RunResult) -> Self | None:
+        """Return the experiment if a deadline of ours was missed."""
+        missed = missed_deadlines.in_doubt(run)
+        return cls(missed) if missed else None
+
+    def perform(self, run: RunResult, simulator: Simulator) -> Outcome:
+        """Change the checks of ``run``."""
+        return missed_deadlines.examine(run, self.missed, simulator)
+
+
+@dataclass
 class BoundControl(Experiment):
-    """Withdraws each ``missed`` deadline that is unfair, and then examines the unmet guarantees."""
+    """Examines the guarantees that have no known bound, and were not seen to be met."""
 
     name = "bound-control"
-    missed: list[Deadline]
     left_out: Outcome
 
     @classmethod
     def owed_by(cls, run: RunResult) -> Self | None:
-        """Return the experiment if a deadline of ours was missed, or a guarantee is unmet."""
-        missed = missed_deadlines.in_doubt(run)
-        is_open = not is_violated(run) and (bool(run.unmet) or rumor_reach.is_short(run))
-        if not (missed or is_open):
+        """Return the experiment if a guarantee is unmet, and nothing is violated."""
+        if is_violated(run) or not (run.unmet or rumor_reach.is_short(run)):
             return None
-        return cls(missed, unmet_guarantees.left_out(run.unmet if is_open else []))
+        return cls(unmet_guarantees.left_out(run.unmet))
 
     def perform(self, run: RunResult, simulator: Simulator) -> Outcome:
         """Change the checks of ``run``, or replace it by a longer one that is violated."""
-        if self.missed:
-            outcome = missed_deadlines.examine(run, self.missed, simulator)
-            if is_violated(run) or not run.unmet:
-                return outcome
         if simulator.probing == "never":
             return self.skip(NEVER_EXTENDED)
         if run.unmet:
@@ -47,5 +58,5 @@ class BoundControl(Experiment):
         return rumor_reach.examine(run, simulator)
 
     def skip(self, why: str) -> Outcome:
-        """Keep each violation as it is, and report the unmet guarantees as not checked."""
+        """Report the unmet guarantees as not checked."""
         return Outcome(why, "skipped", self.left_out.caveat)

@@ -59,7 +59,7 @@ class Conclusion:
         scope = scope_of(rerun)
         control = self.outcomes.get("bundled-control", NOT_OWED)
         scope.is_controlled = control.status == "performed" and control.replacement is None
-        scope.has_fair_deadlines = bool(self.outcomes.get("bound-control", NOT_OWED).details)
+        scope.has_fair_deadlines = bool(self.outcomes.get("deadline-control", NOT_OWED).details)
         scope.unserved_types = self.outcomes.get("silence", NOT_OWED).details
 
     @cached_property

@@ -21,6 +21,7 @@ Name = Literal[
     "missing-replies",
     "longer-run",
     "bundled-control",
+    "deadline-control",
     "bound-control",
     "supposition",
     "stranded",

@@ -9,29 +9,32 @@ What misses the longer bound too, such as accuracy with a timeout below the inte
 about the settings. A *demo* shows settings, so it reports that. A scenario that tests a class, with
 a search, a nemesis or ``checks: auto``, does so only if the bundled class meets the longer bound.
 
-A bound that the user wrote needs no control, and neither does a broken safety property. A copy of a
-bundled example counts as that example while it keeps its ``name``, its ``title`` and the check.
+A bound that the user wrote needs no control, and neither does a broken safety property.
+:mod:`splitbrain.scenarios.check_origins` records whose bound it is.
 """
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import cache, cached_property, partial
 
 from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain.protocols.values import MINUTE
+from splitbrain.scenarios.check_origins import DERIVED, SEARCH
 from splitbrain.scenarios.checks import recovers, tolerance
 from splitbrain.scenarios.checks.advised_results import with_problem
 from splitbrain.scenarios.checks.check_names import CheckName
+from splitbrain.scenarios.checks.evaluation import evaluate_checks
 from splitbrain.scenarios.checks.rerun_scope import scope_of
 from splitbrain.scenarios.checks.rounding import round_up
 from splitbrain.scenarios.checks.unknown_bounds import bounds_of, calm_from_us
-from splitbrain.scenarios.model import CheckSpec, Scenario, has_auto, split_entry
+from splitbrain.scenarios.model import AUTO, CheckSpec, Scenario
 from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.process.profiles import profile_of_kinds
-from splitbrain.scenarios.runs.caveats import BOUND_FACTOR, Caveat
-from splitbrain.scenarios.runs.fitting_record import FAIR_BOUND, fitting_of
+from splitbrain.scenarios.runs.caveats import BOUND_FACTOR, MET_AFTER, Caveat
+from splitbrain.scenarios.runs.fitting_record import FAIR_BOUND
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.verdict.conclusion import check_with
 from splitbrain.scenarios.verdict.control import (
@@ -42,6 +45,7 @@ from splitbrain.scenarios.verdict.control import (
     seeds_from,
     without_control,
 )
+from splitbrain.scenarios.verdict.deadline_origins import origin_of, origins_of
 from splitbrain.scenarios.verdict.experiment import Outcome
 from splitbrain.scenarios.verdict.overdue_progress import OverdueProgress
 from splitbrain.scenarios.verdict.recovery_probe import RecoveryProbe, RelapseProbe
@@ -49,7 +53,7 @@ from splitbrain.scenarios.verdict.simulator import Simulator
 from splitbrain.scenarios.verdict.transaction_probe import TransactionProbe
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Ok, Result, Violated
-from splitbrain.sim.units import format_duration, parse_duration
+from splitbrain.sim.units import format_duration, format_seconds, parse_duration
 from splitbrain.sim.validation import FieldError
 
 # The predicates of these checks must be true by a deadline, which for `finally` is the run's end.
@@ -81,12 +85,10 @@ class Deadline:
         """Its time bound, or 0 if the check has none of its own."""
         return 0 if self.spec is None else self.spec.parameters.get("bound_us") or 0
 
-    @property
-    def names(self) -> set[str]:
-        """All that it may be recorded as. The result's name omits a run's only detector."""
-        detector = self.spec and self.spec.parameters.get("detector")
-        subject = CheckName.parse(self.name).subject or detector or None
-        return {self.check, str(CheckName(self.check, subject))}
+    def result_among(self, results: list[tuple[str, Result]]) -> Result:
+        """Return its result in a longer run, which may have fewer, or only that of an exception."""
+        of_check = (one for name, one in results if CheckName.parse(name).id == self.check)
+        return dict(results).get(self.name, next(of_check, self.result))
 
     def __str__(self) -> str:
         bound = f"the bound of {format_duration(self.bound_us)}"
@@ -126,39 +128,22 @@ def _spec_of(scenario: Scenario, name: str) -> CheckSpec | None:
 
 
 def _is_ours(scenario: Scenario, deadline: Deadline) -> bool:
-    fitting = fitting_of(scenario)
-    if fitting is not None and deadline.names & {*fitting.own_checks}:
-        return False
-    if fitting is not None and fitting.defaults:
+    origin, original = origin_of(scenario, deadline.spec), scenario.original
+    if origin is None:  # nobody has written the default bound of `recovers`
+        is_default = deadline.check == recovers.NAME and not deadline.bound_us
+        return is_default and profile_of_kinds(scenario.kinds) is not None
+    if original is None or origin != original.scenario.name:
         return True
-    if (original := scenario.original) is not None:
-        is_deadline = deadline.bound_us or deadline.check in _WAIT_UNTIL_END
-        if not (is_deadline or _tests_a_class(scenario)):
-            return False  # it may be a rate, such as goodput, which a longer run would dilute
-        ours = _entries(original.scenario, deadline.check)
-        return bool(original.other_settings) and _entries(scenario, deadline.check) == ours
-    if fitting is not None:
-        return fitting.has_other_settings
-    if profile_of_kinds(scenario.kinds) is None:
-        return False
-    if deadline.check == recovers.NAME:
-        return not deadline.bound_us
-    derived = () if scenario.completion is None else scenario.completion.derived_checks
-    return any(one.spec == deadline.spec for one in derived)
-
-
-def _entries(scenario: Scenario, check: str) -> list[object]:
-    entries = scenario.raw.get("checks")
-    listed = entries if isinstance(entries, list) else []
-    return [entry for entry in listed if split_entry(entry)[0] == check]
+    is_deadline = deadline.bound_us or deadline.check in _WAIT_UNTIL_END
+    if not (is_deadline or _tests_a_class(scenario)):
+        return False  # it may be a rate, such as goodput, which a longer run would dilute
+    return bool(original.other_settings)
 
 
 def _tests_a_class(scenario: Scenario) -> bool:
-    written = {} if scenario.completion is None else scenario.completion.written
     has_nemesis = scenario.nemesis is not None or scenario.from_auto_nemesis
-    fitting = fitting_of(scenario)
-    is_search = fitting is not None and bool(fitting.defaults or scenario.original is None)
-    return has_nemesis or has_auto(written.get("checks")) or is_search
+    origins = origins_of(scenario)
+    return has_nemesis or AUTO in origins or SEARCH in origins
 
 
 def examine(run: RunResult, deadlines: list[Deadline], simulator: Simulator) -> Outcome:
@@ -175,10 +160,18 @@ def examine(run: RunResult, deadlines: list[Deadline], simulator: Simulator) -> 
         return Outcome("the deadlines are fair", details=dict.fromkeys(decided, "fair"))
     if any(deadline.name == recovers.NAME for deadline in withdrawn):
         recovers.set_result(run, decided[recovers.NAME])
-    text = ". ".join(dict.fromkeys(decided[deadline.name].why for deadline in withdrawn))
-    has_held = any(isinstance(result, Ok) for result in decided.values())
-    caveat = Caveat("longer-bound", text) if has_held else None
-    return Outcome(text, caveat=caveat, remarks=tuple(examination.longer_bounds))
+    held = examination.longer_bounds
+    reasons = (
+        _with_remedy(held[one.name]) if one.name in held else decided[one.name].why
+        for one in withdrawn
+    )
+    text = ". ".join(dict.fromkeys(reasons))
+    caveat = Caveat("longer-bound", text) if held else None
+    return Outcome(text, caveat=caveat, remarks=tuple(held.values()))
+
+
+def _with_remedy(remark: Remark) -> str:
+    return f"{remark.reason}. The check holds with `{remark.options}`"
 
 
 class _Examination:
@@ -194,7 +187,7 @@ class _Examination:
         self._is_demo = not _tests_a_class(run.scenario)
         self._missed_by_control: dict[int, set[str]] = {}
         self._longer = cache(self._run_longer)
-        self.longer_bounds: list[Remark] = []  # one for each check that holds with a longer bound
+        self.longer_bounds: dict[str, Remark] = {}  # by the result that holds with a longer bound
 
     def decide(self, deadline: Deadline) -> Result:
         """Return the result that a check gets in place of its violation, which may be that."""
@@ -221,12 +214,24 @@ class _Examination:
         return self._when_late(deadline, unfair, control) if self._is_demo else unfair
 
     def _when_late(self, deadline: Deadline, unfair: Result, control: Finding | None) -> Result:
-        """Return the result of a demo that meets a longer bound, with the setting for that."""
+        """Return the result of a demo that meets a longer bound, and say when it does."""
         factor = 2
-        while not isinstance(result := self._result_with(deadline, factor), Ok):
+        while not isinstance(result := self._result_within(deadline, factor), Ok):
             factor *= 2
-        remark = Remark(unfair.why, Kind.PROBLEM, remedy=self._overrides(deadline, factor))
-        remark = replace(remark, sentence=f"{unfair.why}. The check holds with `{remark.options}`")
+        facts = {**result.facts(), BOUND_FACTOR: factor}
+        if deadline.bound_us:
+            facts[MET_AFTER] = needed_us = self._needed_us(deadline, factor)
+            when = (
+                f"after {format_seconds(needed_us)} instead of {format_seconds(deadline.bound_us)}"
+            )
+            longer = self._longer(deadline.name, self._longest_factor(deadline))
+        else:
+            when = "by its end"
+            longer = self._longer(deadline.name, factor)
+        met = f"a longer run, of {format_seconds(longer.regular_end_us)}, meets the check {when}"
+        remark = Remark(
+            f"{unfair.why}; {met}", Kind.LIMIT, remedy=self._overrides(deadline, factor)
+        )
         if control is None:
             is_as_quick = self._has_base
         else:  # where the bundled class fails a bound, it needs more than that
@@ -234,15 +239,16 @@ class _Examination:
                 control = self._control(deadline, factor // MARGIN)
             is_as_quick = control.answer == "fails"
         if not is_as_quick:
-            return with_problem(unfair, remark)
-        self.longer_bounds.append(replace(remark, kind=Kind.LIMIT))
-        facts = {**result.facts(), BOUND_FACTOR: factor}
-        return replace(result, why=str(remark), evidence=facts)
+            problem = replace(remark, kind=Kind.PROBLEM, sentence=_with_remedy(remark))
+            return with_problem(unfair, problem)
+        self.longer_bounds[deadline.name] = remark
+        return replace(result, why=met, evidence=facts)
 
     def _withdrawn(self, deadline: Deadline, control: Finding | None) -> Result:
         if control is not None and control.answer == "cannot-run":
             return without_control(f"splitbrain chose {deadline}, and it was missed")
-        whose = "splitbrain's" if self._run.scenario.original is None else "the bundled scenario's"
+        is_generated = origin_of(self._run.scenario, deadline.spec) in (None, AUTO, DERIVED, SEARCH)
+        whose = "splitbrain's" if is_generated else "the bundled scenario's"
         if control is None:
             why = f"with these settings, the run misses {deadline}"
         else:
@@ -317,18 +323,38 @@ class _Examination:
         duration_us = round_up(self._run.regular_end_us + allowed_us * 7 // 5, digits=2)
         return replace(self._same, checks=(spec,), duration_us=duration_us, ends_early=False)
 
-    def _run_longer(self, name: str, factor: int) -> list[tuple[str, Result]]:
+    def _run_longer(self, name: str, factor: int) -> RunResult:
         # Only a run that may be shown gets the caller's `prepare`, which can change the events.
         is_shown = self._simulator.prepare is not None
-        return self._simulate(self._variant(name, factor), self._run.seed, is_shown=is_shown).checks
+        return self._simulate(self._variant(name, factor), self._run.seed, is_shown=is_shown)
 
     def _result_with(self, deadline: Deadline, factor: int) -> Result:
         if factor == 1:
             return deadline.result
-        results = self._longer(deadline.name, factor)
-        of_check = (one for name, one in results if CheckName.parse(name).id == deadline.check)
-        # A longer run may have fewer results, or only that of an exception.
-        return dict(results).get(deadline.name, next(of_check, deadline.result))
+        return deadline.result_among(self._longer(deadline.name, factor).checks)
+
+    def _result_within(self, deadline: Deadline, factor: float) -> Result:
+        """Return a check's result with a multiple of its time, if possible without another run."""
+        longest = self._longest_factor(deadline)
+        if deadline.spec is None or not deadline.bound_us or factor == longest:
+            return self._result_with(deadline, int(factor))  # the deadline is the end of the run
+        run = self._longer(deadline.name, longest)
+        parameters = {**deadline.spec.parameters, "bound_us": round(factor * deadline.bound_us)}
+        scenario = replace(run.scenario, checks=(replace(deadline.spec, parameters=parameters),))
+        with run.standing_still():
+            return deadline.result_among(evaluate_checks(replace(run, scenario=scenario)))
+
+    def _needed_us(self, deadline: Deadline, factor: int) -> int:
+        """Return the least bound that is met, to three digits. Half of ``factor`` is not met."""
+        met_us = factor * deadline.bound_us
+        step_us = 10 ** max(0, len(str(met_us // 2)) - 3)
+        bounds_us = range(met_us // 2 // step_us * step_us + step_us, met_us, step_us)
+
+        def is_met(bound_us: int) -> bool:
+            return isinstance(self._result_within(deadline, bound_us / deadline.bound_us), Ok)
+
+        index = bisect_left(bounds_us, True, key=is_met)
+        return bounds_us[index] if index < len(bounds_us) else met_us
 
     def _overrides(self, deadline: Deadline, factor: int) -> dict[str, str]:
         duration = format_duration(self._variant(deadline.name, factor).duration_us)

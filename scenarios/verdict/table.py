@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from splitbrain.scenarios.checks.dropped_logs import withdraw_if_log_was_dropped
 from splitbrain.scenarios.runs.result import RunResult
-from splitbrain.scenarios.verdict.bound_control import BoundControl
+from splitbrain.scenarios.verdict.bound_control import BoundControl, DeadlineControl
 from splitbrain.scenarios.verdict.bundled_control import BundledControl
 from splitbrain.scenarios.verdict.conclusion import Conclusion, check_with
 from splitbrain.scenarios.verdict.experiment import Experiment
@@ -24,7 +24,8 @@ EXPERIMENTS: tuple[type[Experiment], ...] = (
     OverdueProgress,  # Do the calls that hang at the end meet their deadlines?
     LongerRun,  # Does an excused suspicion come in the end?
     BundledControl,  # Does the bundled Raft serve where a subclass stalls?
-    BoundControl,  # Is a guarantee met in the end, if its deadline is ours or unknown?
+    DeadlineControl,  # Is a deadline of ours fair to the user's settings?
+    BoundControl,  # Is a guarantee met in the end, if its bound is unknown?
     Silence,  # Does the bundled class serve the calls that a subclass leaves unanswered?
     MissingReplies,  # Does a protocol of the user's own never answer some type of operation?
     Suppositions,  # Would the system have served if a fault had lasted?

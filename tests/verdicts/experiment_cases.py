@@ -183,8 +183,8 @@ CASES = {
     "missing-replies": Case(STORE_WITHOUT_CAS, "ok", "no cas ever got a reply"),
     "longer-run": Case(LATE_SUSPICION, "ok", "all 2 checks hold"),
     "bundled-control": Case(EXCUSED_RAFT, "ok", "service was not checked"),
-    "bound-control": Case(_unfair_bound(), "unknown", "the bundled class too misses"),
-    "bound-control/unmet": Case(SELFISH_RING, "violated", "and never got it"),
+    "deadline-control": Case(_unfair_bound(), "unknown", "the bundled class too misses"),
+    "bound-control": Case(SELFISH_RING, "violated", "and never got it"),
     "supposition": Case(SUPPOSED_RAFT, "violated", "supposing that the crash at 1s had lasted"),
     "stranded": Case(_store(client="c2"), "ok", "client c2 has had no success"),
 }

@@ -52,12 +52,10 @@ def unpack_shared(name: str, *, trust: bool) -> tuple[Path, SharedRun] | None:
 
 def release_changes(path: Path, shared: SharedRun) -> tuple[str, ...]:
     """Return the ``--set`` values with which an unpacked scenario runs as it did in the lab."""
-    from splitbrain.scenarios.loader import read_raw
-    from splitbrain.scenarios.releases import KEY, release_overrides
+    from splitbrain.scenarios.loader import read_raw, stored_overrides
 
-    if KEY in read_raw(path):
-        return ()
-    return tuple(f'{key}="{value}"' for key, value in release_overrides({}, shared.version).items())
+    overrides = stored_overrides(read_raw(path), shared.version)
+    return tuple(f'{key}="{value}"' for key, value in overrides.items())
 
 
 def _confirm_code(found: SharedRun, file: str, *, trust: bool) -> None:

@@ -43,7 +43,7 @@ from splitbrain.scenarios.drawn_options import describe_drawn_options
 from splitbrain.scenarios.model import UNKNOWN_BOUND
 from splitbrain.scenarios.reading.environments import describe_environment
 from splitbrain.scenarios.reading.overrides import format_settings
-from splitbrain.scenarios.runs.caveats import BOUND_FACTOR
+from splitbrain.scenarios.runs.caveats import BOUND_FACTOR, MET_AFTER
 from splitbrain.scenarios.runs.fitting_record import fitting_of
 from splitbrain.scenarios.runs.unchecked_logs import UNDECIDED_CATCH_UP
 from splitbrain.sim.check.result import Ok
@@ -199,10 +199,11 @@ def _with_bound(scenario: Scenario, name: str, result: Result) -> str:
     if parameters.get(UNKNOWN_BOUND):
         return f"{text} (no time bound)"
     bound_us = parameters.get("bound_us") or 0
-    if isinstance(result, Ok) and isinstance(factor := result.facts().get(BOUND_FACTOR), int):
-        if bound_us <= 0:
-            return f"{text} (in a longer run)"
-        bound_us *= factor
+    facts = result.facts() if isinstance(result, Ok) else {}
+    if isinstance(needed_us := facts.get(MET_AFTER), int):
+        return f"{text} (after {format_seconds(needed_us)}, in a longer run)"
+    if BOUND_FACTOR in facts:
+        return f"{text} (in a longer run)"
     if bound_us <= 0 or not _has_tested_bound(result):
         return text
     return f"{text} (bound {format_duration(bound_us)})"

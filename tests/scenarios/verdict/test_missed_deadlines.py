@@ -9,9 +9,12 @@ from splitbrain.protocols.api import MS
 from splitbrain.protocols.commit.two_phase import TwoPhaseCommit
 from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
+from splitbrain.protocols.detectors.observations import Suspect
 from splitbrain.protocols.dissemination.rumor import RumorMongering
-from splitbrain.scenarios.loader import load_scenario
+from splitbrain.scenarios.loader import load_scenario, read_raw
 from splitbrain.scenarios.verdict.control import repeat, run_control
+from splitbrain.scenarios.verdict.simulator import Simulator
+from splitbrain.sim.units import format_seconds
 from splitbrain.sim.validation import FieldError
 from tests.laws.innocent_runs import SameCommit, SameGossip, SameHeartbeat
 
@@ -63,6 +66,55 @@ def test_demo_that_is_only_late_holds_and_gives_a_bound_that_works(demo, overrid
 )
 def test_violation_that_is_not_our_deadlines_fault_stands(name, overrides):
     assert run(load_scenario(name, overrides)).verdict.verdict == "violated"
+
+
+@pytest.mark.parametrize("timeout", ["6s", "23s"])
+def test_report_says_when_the_longer_run_meets_the_check(timeout):
+    result = run("heartbeat", timeout=timeout)
+    (crash,) = (fault for fault in result.scenario.faults if fault.until_us is None)
+    longer = run("heartbeat", timeout=timeout, checks=[], duration="100s")
+    suspicions_us = [at_us for at_us, _, seen, _ in longer.stream if isinstance(seen, Suspect)]
+    taken_us = max(suspicions_us) - crash.at_us
+
+    needed_us = dict(result.checks)["eventually-perfect"].facts()["met_after_us"]
+    assert taken_us <= needed_us < 1.01 * taken_us
+    assert f"(after {format_seconds(needed_us)}, in a longer run)" in str(result)
+
+
+@pytest.mark.parametrize(
+    ("demo", "overrides"),
+    [
+        ("2pc", ["inquire=45s", "resend=45s"]),
+        ("gossip", ["period=5s"]),
+        ("heartbeat", ["timeout=50s"]),
+    ],
+)
+def test_one_longer_run_finds_the_least_bound_that_holds(monkeypatch, demo, overrides):
+    scenario = load_scenario(demo, overrides)
+    durations_us = []
+    run_variant = Simulator.run_variant
+
+    def counted(simulator, variant, seed, **options):
+        durations_us.append(variant.duration_us)
+        return run_variant(simulator, variant, seed, **options)
+
+    monkeypatch.setattr(Simulator, "run_variant", counted)
+    _, result = run(scenario).checks[0]
+    assert len([one for one in durations_us if one > scenario.duration_us]) == 1
+
+    needed_us = result.facts()["met_after_us"]
+    for bound_us, verdict in ((needed_us, "ok"), (needed_us * 98 // 100, "violated")):
+        written = run(
+            scenario, checks__0__bound=f"{bound_us}us", duration=f"{2 * needed_us + 40_000_000}us"
+        )
+        assert written.verdict.verdict == verdict
+
+
+def test_longer_bound_keeps_its_caveat_beside_a_guarantee_that_is_not_seen():
+    checks = [*read_raw("heartbeat")["checks"], {"strong-completeness": {"bound": "unknown"}}]
+    result = run({**sb.load("heartbeat", timeout="30s").raw, "checks": checks})
+    assert result.passed
+    assert {one.kind for one in result.caveats} == {"longer-bound", "guarantee-not-seen"}
 
 
 class Dawdles(RumorMongering):

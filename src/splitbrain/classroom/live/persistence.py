@@ -16,6 +16,7 @@ from splitbrain.classroom.live.branch_scenarios import (
 )
 from splitbrain.classroom.live.playgrounds.former_settings import with_stored_settings
 from splitbrain.classroom.live.session import Act, Branch, Session
+from splitbrain.scenarios.check_origins import CHECK_ORIGINS
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.model import Scenario, without_description
 from splitbrain.scenarios.releases import CURRENT, KEY, Release, parse_release
@@ -68,6 +69,7 @@ def matching_origin(session: Session, data: Any, release: Release) -> Scenario |
 def _compared_settings(raw: Mapping[str, Any]) -> dict[str, Any]:
     # These keys affect which faults are drawn, and both scenarios already list the drawn faults.
     ignored = dict.fromkeys((KEY, "assumptions"))
+    ignored[CHECK_ORIGINS] = None  # earlier releases did not store it
     return without_nemesis_exemptions(without_description(raw)) | ignored
 
 

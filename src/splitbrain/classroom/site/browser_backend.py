@@ -51,11 +51,10 @@ from splitbrain.classroom.site.protocol_source import editable_copy, source_file
 from splitbrain.classroom.site.sharing import module_name
 from splitbrain.report.run_summary import report
 from splitbrain.scenarios.checks.metrics import further_seeds, measure
-from splitbrain.scenarios.loader import from_bytes, from_value, scenario_of
+from splitbrain.scenarios.loader import from_bytes, from_value, scenario_of, stored_overrides
 from splitbrain.scenarios.model import AUTO
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.reading.yaml import yaml_text
-from splitbrain.scenarios.releases import KEY, release_overrides
 from splitbrain.scenarios.runner import ScenarioSimulator, run_scenario
 from splitbrain.scenarios.runs.code_shipping import install_sources
 from splitbrain.scenarios.verdict import name_stranded
@@ -339,7 +338,7 @@ def load_user_scenario(scenario: str, protocol: str = "", version: str = "") -> 
         _import(module, protocol)
     try:
         parsed = from_bytes(scenario.encode())
-        return parsed if KEY in parsed.raw else scenario_of(parsed, release_overrides({}, version))
+        return scenario_of(parsed, stored_overrides(parsed.raw, version))
     except ScenarioError as error:
         raise LabInputError(*_scenario_diagnostics(error)) from error
 

@@ -25,6 +25,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from splitbrain.scenarios.check_origins import CHECK_ORIGINS
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.loader import scenario_of
 from splitbrain.scenarios.model import (
@@ -171,7 +172,9 @@ def _is_server(kind: Kind, scenario: Scenario) -> bool:
 
 
 def _changed_paths(old: Mapping[str, Any], new: Mapping[str, Any]) -> list[tuple[str, ...]]:
-    before, after = (json.loads(json.dumps(without_description(one))) for one in (old, new))
+    # The origins of the bounds follow from the checks, and earlier releases did not store them.
+    compared = (without_description(one) | {CHECK_ORIGINS: None} for one in (old, new))
+    before, after = (json.loads(json.dumps(one)) for one in compared)
     return _differences(before, after, ())
 
 
