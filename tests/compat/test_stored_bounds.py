@@ -41,6 +41,11 @@ def test_campaign_keeps_the_demos_bound():
     assert sb.run(read_campaign(Path("campaigns/copied-demo")).raw, trace=False).passed
 
 
+def test_command_that_repeats_a_seed_of_a_search_leaves_its_origins_alone():
+    output = cli("fixed campaigns/store --workers 1", codes=(1,)).stdout
+    assert "repeat: splitbrain run fuzz-store" in output and "check_origins" not in output
+
+
 @pytest.mark.parametrize("pinned", ["", 'release: "1.2"\n'])
 @pytest.mark.parametrize(("version", "verdict"), [("1.2.0", "ok"), ("1.3.0", "violated")])
 def test_shared_link_keeps_the_rule_of_its_version(version, verdict, pinned):

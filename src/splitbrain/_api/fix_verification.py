@@ -25,8 +25,9 @@ from splitbrain._api.loading import dotted, load_with
 from splitbrain._api.verdicts import CheckedResult
 from splitbrain._version import __version__
 from splitbrain.report.campaign_brief import limits_of_pass
+from splitbrain.scenarios.check_origins import CHECK_ORIGINS
 from splitbrain.scenarios.checks.check_names import CheckName
-from splitbrain.scenarios.loader import FOLDERS, find, is_search
+from splitbrain.scenarios.loader import FOLDERS, find, is_search, stored_overrides
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.overrides import parse_assignment
 from splitbrain.scenarios.releases import release_overrides
@@ -411,6 +412,8 @@ def fix_trial(
             raise ArgumentError(f"expected a campaign's result or folder, got {campaign!r}")
         edits = _edits_since(known, original, overrides)
         settings = {**release_overrides(known.raw, known.version), **edits.restored, **overrides}
+        if CHECK_ORIGINS not in {*stored_overrides(known.raw, known.version), *overrides}:
+            settings.pop(CHECK_ORIGINS, None)  # a search that is repeated records its own
         if known.time_scale_us and original.time_scale_us is None:
             # A new estimate would give the seeds other faults, which may miss the bug.
             settings.setdefault("time_scale", format_duration(known.time_scale_us))
