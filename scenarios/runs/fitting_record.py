@@ -11,11 +11,12 @@ from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any
 
-from splitbrain._runtime.parameters import written_name
+from splitbrain._runtime.parameters import option_annotations, written_name
 from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain._runtime.text import join_with_and
 from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.process.class_loading import hints_of
 from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.process.parameters import spellings
 from splitbrain.scenarios.runs.family_notes import (
@@ -145,16 +146,21 @@ def fitting_remarks(scenario: Scenario, violated: Iterable[str] = ()) -> Iterato
 
 
 def _replaced_timers(scenario: Scenario, cls: type) -> list[str]:
-    """Describe each single duration under ``parameters`` that differs from the class's default."""
+    """Describe each duration or range under ``parameters`` that differs from the class's."""
+    defaults = dict(spec_of(cls).params)
+    for name in option_annotations(cls, hints_of):
+        defaults[name] = getattr(defaults["options"], name)
     timers = []
-    for name, default in spec_of(cls).params.items():
+    for name, default in defaults.items():
         if not name.endswith("_us"):
             continue
         for key in spellings(cls, written_name(name)):
             value = scenario.parameters.get(key)
-            with suppress(FieldError):  # a range
-                if isinstance(value, str) and parse_duration(value) != default:
-                    timers.append(f"{key} is {value}")
+            ends = value if isinstance(value, list | tuple) else str(value).split("..")
+            with suppress(FieldError):  # the scenario does not set it
+                ends_us = tuple(map(parse_duration, ends))
+                if ends_us != (default if isinstance(default, tuple) else (default,)):
+                    timers.append(f"{key} is {'..'.join(map(str, ends))}")
     return timers
 
 

@@ -33,6 +33,10 @@ class FastRaft(RaftServer):
     options = RaftOptions(election_timeout_us=(12 * MS, 24 * MS), heartbeat_us=6 * MS)
 
 
+class QuietRaft(RaftServer):
+    options = RaftOptions(heartbeat_us=400 * MS)
+
+
 class PatientRaft(RaftServer):
     options = RaftOptions(election_timeout_us=(100 * MS, SECOND))
 

@@ -118,6 +118,16 @@ def test_the_report_names_the_inherited_timers_that_are_replaced():
     assert any("inherits: inquire is 2s;" in note for note in notes)
 
 
+@pytest.mark.moderate
+def test_the_report_names_a_replaced_range_among_rafts_options():
+    scenario = sb.load("fuzz-raft", protocol=own.QuietRaft)
+    # The heartbeat is ten times the search's 40ms, so its 100ms..200ms are scaled alike.
+    notes = map(str, fitting_remarks(scenario))
+    assert any("inherits: election_timeout is 1s..2s;" in note for note in notes)
+    notes = map(str, fitting_remarks(sb.load("fuzz-raft", protocol=own.SlowRaft)))
+    assert not any("inherits" in note for note in notes)
+
+
 @pytest.mark.slow
 @pytest.mark.filterwarnings("error")
 def test_a_campaign_reports_the_warnings_about_the_setup_without_raising_them():
