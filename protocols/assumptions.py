@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, fields
 from typing import Any, Literal, TypeVar, get_args
 
@@ -87,7 +87,9 @@ def _tighter(first: int | None, second: int | None) -> int | None:
     return min((bound for bound in (first, second) if bound is not None), default=None)
 
 
-def assumes(**assumptions: Any) -> Callable[[C], C]:
+def assumes(
+    *, needs_back: str | Sequence[str] | None = None, **assumptions: Any
+) -> Callable[[C], C]:
     """Declare the system model that a protocol needs, so that ``nemesis: auto`` stays within it.
 
     The default is crash-recovery on an asynchronous network that loses, duplicates and reorders
@@ -95,6 +97,9 @@ def assumes(**assumptions: Any) -> Callable[[C], C]:
     does not redeclare.
 
     Args:
+        needs_back: The nodes without which the properties under ``eventually`` cannot hold, and
+            which must therefore restart after a crash: ``"all"``, or one or several kinds of node.
+            By default, a minority of each kind may stay down.
         **assumptions: Any of ``crashes`` (``"none"``, ``"stop"`` or ``"recover"``), ``fifo``,
             ``duplicates``, ``loss``, ``max_delay`` (µs), ``max_failures``, ``max_clock_skew`` (µs),
             ``clock_steps``, ``max_drift`` (ppm), ``max_fsync`` (µs) and ``resets``; see
@@ -114,14 +119,25 @@ def assumes(**assumptions: Any) -> Callable[[C], C]:
     """
     for name in assumptions:
         if name not in NAMES:
-            raise TypeError(f"assumes: expected one of {', '.join(NAMES)}, got {name!r}")
+            expected = ", ".join((*NAMES, "needs_back"))
+            raise TypeError(f"assumes: expected one of {expected}, got {name!r}")
+    needed = tuple(needs_back) if isinstance(needs_back, list | tuple) else (needs_back,)
+    if needs_back is not None and not all(isinstance(kind, str) for kind in needed):
+        raise TypeError(f'needs_back: expected "all" or kinds of node, got {needs_back!r}')
     Assumptions(**{name: value for name, value in assumptions.items() if not callable(value)})
 
     def declare(cls: C) -> C:
         setattr(cls, "__assumptions__", {**_declared(cls), **assumptions})  # noqa: B010
+        if needs_back is not None:
+            setattr(cls, "__needs_back__", needed)  # noqa: B010
         return cls
 
     return declare
+
+
+def needed_kinds(classes: Iterable[type]) -> set[str]:
+    """Return the kinds of node that any of these classes needs back, which may include "all"."""
+    return {kind for cls in classes for kind in getattr(cls, "__needs_back__", ())}
 
 
 def _declared(cls: type) -> Mapping[str, Any]:
