@@ -21,6 +21,7 @@ from splitbrain._runtime.error_attribution import definition
 from splitbrain.protocols.assumptions import needed_kinds
 from splitbrain.protocols.contract import DeclaredProperty, properties_of
 from splitbrain.protocols.values import MS
+from splitbrain.scenarios.check_origins import DERIVED, listed_checks, with_origin
 from splitbrain.scenarios.checks.definition import requires_bound
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.model import CheckSpec, Scenario, split_entry
@@ -88,7 +89,7 @@ def kinds_after(raw: Mapping[str, Any], changes: Mapping[str, Any]) -> Kinds:
 def with_declared_checks(
     raw: Raw, changes: Mapping[str, Any] = {}, *, also: Iterable[str] = ()
 ) -> Raw:
-    """Append the declared checks that a scenario's data lacks.
+    """Append the declared checks that a scenario's data lacks, and record their bounds as ours.
 
     Args:
         raw: The data, whose ``checks`` are a list.
@@ -105,14 +106,22 @@ def with_declared_checks(
     wanted = dict.fromkeys([*declared_in(kinds), *map(CheckIdentity, also)])
     if not wanted:
         return raw
-    bound = format_duration(_bound_us(raw))
+    bound = format_duration(_bound_us(raw, changes))
+    entries = {one: _entry(one, bound) for one in wanted}
 
     def completed(settings: Raw) -> Raw:
-        listed = {CheckIdentity.of(entry) for entry in settings["checks"]}
-        added = (_entry(one, bound) for one in wanted if one not in listed)
-        return {**settings, "checks": [*settings["checks"], *added]}
+        listed = [CheckIdentity.of(entry) for entry in settings["checks"]]
+        added = [entry for one, entry in entries.items() if one not in listed]
+        # A function that is listed too keeps the declared options, unless it has others.
+        kept = [
+            merged_checks([entries[one]], [entry])[0] if one.that and one in entries else entry
+            for one, entry in zip(listed, settings["checks"], strict=True)
+        ]
+        return {**settings, "checks": [*kept, *added]}
 
     data = completed({"checks": [], **raw})
+    added = data["checks"][len(listed_checks(raw)) :]
+    data = with_origin(data, DERIVED, [one for one in added if "bound" in split_entry(one)[1]])
     for name, entry in (raw.get("draw") or {}).items():  # a seed may draw another list
         cases = entry.get("one_of", ()) if isinstance(entry, Mapping) else ()
         if any("checks" in case for case in cases):
@@ -216,10 +225,10 @@ def _validate_function(function: Callable[[Any], object], path: str) -> None:
         raise FieldError(path, "a function that has not been redefined since", hint=hint)
 
 
-def _bound_us(raw: Raw) -> int:
+def _bound_us(raw: Raw, changes: Mapping[str, Any]) -> int:
     """Return a bound in proportion to the time scale, or else at least that of any other check."""
     with suppress(FieldError):  # there is none, or the loader reports it
-        return _BOUND_IN_SCALES * parse_duration(raw.get("time_scale"))
+        return _BOUND_IN_SCALES * parse_duration({**raw, **changes}.get("time_scale"))
     bounds_us = [_BOUND_IN_SCALES * _DEFAULT_SCALE_US]
     for _, options in map(split_entry, raw.get("checks") or ()):
         with suppress(FieldError):

@@ -13,9 +13,10 @@ from pathlib import Path
 from typing import Any
 
 from splitbrain.protocols.machines import is_read_only
-from splitbrain.scenarios.check_origins import DERIVED, with_origin
+from splitbrain.scenarios.check_origins import CHECK_ORIGINS, DERIVED, with_origin
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.deadline_advice import deadline_us
+from splitbrain.scenarios.checks.declared_checks import with_declared_checks
 from splitbrain.scenarios.completion.auto_checks import complete_checks
 from splitbrain.scenarios.completion.client_traffic import CLIENTS
 from splitbrain.scenarios.completion.conditions import Conditions, conditions_of, repeats_until_end
@@ -112,12 +113,19 @@ def _complete(written: Raw, data: Raw, profile: Profile, source: Path | None) ->
     entries, omitted = complete_checks(_items(data), guarantees, draft, conditions)
     if "checks" in data:
         data["checks"] = [entry.data for entry in entries]
-    assumed = {key: value for key, value in data.items() if value != written.get(key)}
+    if is_auto:
+        data = with_declared_checks(data)
+    assumed = {
+        key: value
+        for key, value in data.items()
+        if value != written.get(key) and key != CHECK_ORIGINS
+    }
     ours = [entry.data for entry in entries if entry.has_derived_bound]
     scenario = read_with_draw(with_origin(data, AUTO if is_auto else DERIVED, ours), source)
+    checks = scenario.checks[: len(entries)]  # the declared ones follow
     derived = [
         index
-        for index, (spec, entry) in enumerate(zip(scenario.checks, entries, strict=True))
+        for index, (spec, entry) in enumerate(zip(checks, entries, strict=True))
         if entry.has_derived_bound and BUNDLED_CHECKS[spec.id].holds_before_deadline
     ]
     raw = _without_untested_bounds(scenario, derived, conditions, written.get("checks"))
@@ -132,7 +140,7 @@ def _complete(written: Raw, data: Raw, profile: Profile, source: Path | None) ->
         notes=activity_notes(draft, profile) if supplies_activity else (),
         derived_checks=tuple(
             _derived_check(spec)
-            for spec, entry in zip(scenario.checks, entries, strict=True)
+            for spec, entry in zip(checks, entries, strict=True)
             if entry.has_derived_bound
         ),
     )

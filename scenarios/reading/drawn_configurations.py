@@ -36,6 +36,7 @@ from pathlib import Path
 from typing import Any
 
 from splitbrain.scenarios.check_origins import SEARCH, recorded_origins, with_origin
+from splitbrain.scenarios.checks.declared_checks import without_unowed_checks
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.aimed_cases import EMPTY, AimedCase
 from splitbrain.scenarios.reading.dealing import dealt
@@ -222,8 +223,9 @@ class _ConfigurationSpace:
                         return concrete
         return read_with_draw(with_values(raw, {"drawn": self._record}), self.base.source)
 
-    def _read_aimed(self, raw: Raw, cases: Mapping[str, AimedCase]) -> Scenario | None:
+    def _read_aimed(self, drawn: Raw, cases: Mapping[str, AimedCase]) -> Scenario | None:
         """Build a scenario with all of ``cases``. Return None if that would be unfair."""
+        raw = drawn
         paths = {}
         for name, case in cases.items():
             raw, paths[name] = case.apply(raw)
@@ -243,6 +245,8 @@ class _ConfigurationSpace:
                 record[name] = self._record[name]
         record |= {name: {"one_of": [values_at(raw, paths[name])]} for name in cases}
         concrete = read_with_draw(with_values(raw, {"drawn": record}), self.base.source)
+        if (owed := without_unowed_checks(drawn, concrete)) is not None:
+            return self._read_aimed(owed, cases)  # the record holds the positions of the checks
         return concrete if all(case.fits_assumptions(concrete) for case in cases.values()) else None
 
     @cached_property

@@ -15,6 +15,7 @@ from splitbrain.scenarios.checks.rounding import round_up
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.verdict.conclusion import check_with
+from splitbrain.scenarios.verdict.declared_deadlines import lengthened_for_properties
 from splitbrain.scenarios.verdict.experiment import Experiment, Outcome, is_violated
 from splitbrain.scenarios.verdict.recovery_probe import RecoveryProbe, RelapseProbe
 from splitbrain.scenarios.verdict.simulator import Simulator
@@ -36,8 +37,8 @@ class LongerRun(Experiment):
 
     @classmethod
     def owed_by(cls, run: RunResult) -> Self | None:
-        """Return the experiment if the run has ended before an excused detection."""
-        longer = lengthened_for_detection(run)
+        """Return the experiment if the run has ended before an excused detection, or a property."""
+        longer = lengthened_for_detection(run) or lengthened_for_properties(run)
         return None if longer is None else cls(longer)
 
     def perform(self, run: RunResult, simulator: Simulator) -> Outcome:

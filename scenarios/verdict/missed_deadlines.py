@@ -26,6 +26,7 @@ from splitbrain.scenarios.check_origins import DERIVED, SEARCH
 from splitbrain.scenarios.checks import recovers, tolerance
 from splitbrain.scenarios.checks.advised_results import with_problem
 from splitbrain.scenarios.checks.check_names import CheckName
+from splitbrain.scenarios.checks.declared_checks import is_declared_function
 from splitbrain.scenarios.checks.evaluation import evaluate_checks
 from splitbrain.scenarios.checks.rerun_scope import scope_of
 from splitbrain.scenarios.checks.rounding import round_up
@@ -191,7 +192,9 @@ class _Examination:
 
     def decide(self, deadline: Deadline) -> Result:
         """Return the result that a check gets in place of its violation, which may be that."""
-        control = self._control(deadline) if self._has_control else None
+        # The bundled class has no such property.
+        is_own = is_declared_function(deadline.spec, self._same.right)
+        control = self._control(deadline) if self._has_control and not is_own else None
         if control is not None and control.answer == "passes":
             return deadline.result
         if deadline.name in self._missed_by_original:

@@ -22,7 +22,7 @@ EXPERIMENTS: tuple[type[Experiment], ...] = (
     RelapseProbe,  # Do the types that were failing at the end come back?
     TransactionProbe,  # Can two-phase commit still read and write every key, and then rest?
     OverdueProgress,  # Do the calls that hang at the end meet their deadlines?
-    LongerRun,  # Does an excused suspicion come in the end?
+    LongerRun,  # Does an excused suspicion, or a declared property, come in the end?
     BundledControl,  # Does the bundled Raft serve where a subclass stalls?
     DeadlineControl,  # Is a deadline of ours fair to the user's settings?
     BoundControl,  # Is a guarantee met in the end, if its bound is unknown?

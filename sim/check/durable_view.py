@@ -19,8 +19,8 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from splitbrain.protocols.process_state import Snapshot, restore, snapshot
 from splitbrain.protocols.spec import spec_of
+from splitbrain.protocols.step import Snapshot, restore, snapshot
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.check.half_updates import copy_containers
 from splitbrain.sim.check.invariants import Always, Predicate

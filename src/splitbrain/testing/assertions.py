@@ -22,7 +22,7 @@ from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.verdict.simulator import Probing
 from splitbrain.search.campaign.invariant_trials import InvariantTrials
-from splitbrain.search.campaign.tally import check_label, rule_fields
+from splitbrain.search.campaign.tally import check_label, rule_fields, undecided_fields
 from splitbrain.sim.check.evidence import untested_required_rules
 from splitbrain.sim.check.protocol_assertions import protocol_can_fail
 from splitbrain.sim.programs.command.keys import remembering_trust
@@ -183,7 +183,7 @@ def count_example(result: RunResult, tally: Tally) -> bool:
     """Add a run without a failure to the test's tally, and return whether it holds in full."""
     row = rule_fields(result)
     tally.rules.add(row)
-    tally.properties.add(row)
+    tally.properties.add(row | undecided_fields(result))
     tally.methods.add(row)
     _add_to_trials(result, tally)
     for spec in result.scenario.checks:

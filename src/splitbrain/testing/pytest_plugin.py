@@ -412,6 +412,8 @@ def _remarks(item: pytest.Item, tally: Tally, *, has_passed: bool) -> Iterator[s
     if tally.has_foreign_examples:
         yield f"{item.nodeid} {_FOREIGN_EXAMPLES}"
     notes = tally.properties.notes()
+    if has_passed:
+        notes += tally.properties.mostly_undecided()
     notes += tally.methods.notes(has_failed=tally.handled or not has_passed)
     if has_passed and tally.invariant_trials is not None:
         notes += tally.invariant_trials.notes()

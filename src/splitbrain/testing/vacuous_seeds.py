@@ -209,6 +209,8 @@ def _require_coverage(report: pytest.TestReport, rows: list[Row]) -> None:
     if problem := properties.problem or rules.gap:
         report.outcome = "failed"
         report.longrepr = f"the test's seeds as a whole: unknown: {problem}"
+    else:
+        _add_remarks(report, properties.mostly_undecided())
     _add_remarks(report, properties.notes())
 
 

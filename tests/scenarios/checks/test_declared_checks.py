@@ -156,6 +156,19 @@ def test_every_seed_of_every_search_checks_a_declared_invariant(subclass, protoc
 
 
 @pytest.mark.slow
+def test_a_seed_whose_partition_never_heals_owes_no_eventual_property():
+    search = load_scenario(f"{THERE}:CountsWins")
+    is_owed = set()
+    for seed in range(1, 21):
+        scenario = search.for_seed(seed)
+        lasting = [fault for fault in scenario.faults if fault.until_us is None]
+        heals = not any(fault.without_end == "blocks" for fault in lasting)
+        assert functions_of(scenario) == OF_COUNTS_WINS[: 2 if heals else 1]
+        is_owed.add(heals)
+    assert is_owed == {True, False}
+
+
+@pytest.mark.slow
 def test_a_written_list_of_checks_stays_as_it_is():
     search = load_scenario(f"{THERE}:CountsWins", ["checks=[replicated-log]"])
     file = scenario_of("raft", {"protocol": f"{THERE}:CountsWins"})
