@@ -150,6 +150,8 @@ def _record_missing_observations(
         text = f"{gap.invariant} cannot be checked: {why}; expected {gap.needs}"
         if gap is NO_COUNTED and has_commit and run.scenario.from_auto_nemesis:
             evidence.skip(AC4, gap.needs)  # the generated load may have caused a timeout
+        elif gap is ONE_DECIDER and run.scenario.environment and len(run.scenario.nodes) == 1:
+            continue  # we chose this size, so no observation is missing
         elif has_votes or gap is not ONE_DECIDER:
             evidence.undecided(rules[gap.invariant], text, gap.needs)
     # Faults may keep every request for a vote from arriving.

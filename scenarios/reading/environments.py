@@ -137,6 +137,7 @@ def environment_of(scenario: Scenario, seed: int) -> Environment | None:
     nodes = None if _overlap(["nodes"], fixed) else deal("size", _SIZES)
     # Outside Raft, only a pilot shows that so few nodes work, and it runs with the defaults.
     needs_defaults = nodes is not None and not is_raft(scenario)
+    is_small_detector = nodes is not None and not scenario.workload and scenario.traffic is None
     return Environment(
         load=deal("load", _LOADS),
         mostly_reads=deal("reads", _HALF),
@@ -147,7 +148,7 @@ def environment_of(scenario: Scenario, seed: int) -> Environment | None:
         cuts_leaders=deal("leaders", _MOST),
         nodes=nodes,
         has_default_options=needs_defaults or deal("options", _HALF),
-        needs_nemesis=needs_defaults and scenario.release.keeps_size_for_own_code,
+        needs_nemesis=is_small_detector and scenario.release.keeps_size_for_own_code,
         fixed=fixed,
     )
 

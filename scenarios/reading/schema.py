@@ -25,7 +25,12 @@ from splitbrain.scenarios.process.registry import PROTOCOLS
 from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS
 from splitbrain.scenarios.reading import key_descriptions as descriptions
 from splitbrain.scenarios.reading.detector_parameters import bare_names
-from splitbrain.scenarios.reading.draw_syntax import AIMED_ENTRIES, DEALING, WHEN_OFF
+from splitbrain.scenarios.reading.draw_syntax import (
+    AIMED_ENTRIES,
+    DEALING,
+    SMALL_CLUSTERS,
+    WHEN_OFF,
+)
 from splitbrain.scenarios.reading.graph_files import SUFFIXES
 from splitbrain.scenarios.reading.scalar_fields import MAX_NODES, NAME, NODE_ID
 from splitbrain.scenarios.reading.scenario import KEYS
@@ -209,7 +214,10 @@ def _draw() -> Schema:
     internal = (DEALING, WHEN_OFF, ENVIRONMENTS, *AIMED_ENTRIES)
     return {
         "type": "object",
-        "properties": dict.fromkeys(internal, _any({"type": "object"}, _NULL)),
+        "properties": {
+            **dict.fromkeys(internal, _any({"type": "object"}, _NULL)),
+            SMALL_CLUSTERS: _any({"type": "boolean"}, _NULL),
+        },
         "additionalProperties": _any(_list(minItems=1), span, group, _NULL),
     }
 

@@ -6,6 +6,7 @@ import pytest
 from hypothesis import given, settings
 
 import splitbrain as sb
+from splitbrain.protocols.commit.two_phase import TwoPhaseCommit
 from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
 from splitbrain.protocols.dissemination.rumor import RumorMongering
 from splitbrain.report.campaign_brief import brief_report
@@ -41,6 +42,10 @@ class TrustsItsOnlyPeer(PushHeartbeat):
     def suspect_peer_or_postpone(self, ctx, name, peer):
         if len(self.peers) != 1:
             super().suspect_peer_or_postpone(ctx, name, peer)
+
+
+class SameCommit(TwoPhaseCommit):
+    pass
 
 
 @sb.assumes(max_failures=1)
@@ -130,6 +135,11 @@ def test_subclass_cannot_remove_the_size_that_shows_its_bug(cls):
 def test_bundled_detector_holds_with_two_nodes(search):
     run = sb.run(search, TWO_NODES, trace=False)
     assert (len(run.scenario.nodes), run.verdict.verdict) == (2, "ok")
+
+
+def test_correct_subclass_of_two_phase_commit_holds_with_one_node():
+    run = sb.run(SameCommit, ONE_NODE, trace=False)
+    assert (len(run.scenario.nodes), run.verdict.verdict) == (1, "ok")
 
 
 def test_slow_disk_does_not_undo_the_first_boot_of_a_detector():
