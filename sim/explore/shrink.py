@@ -59,6 +59,22 @@ def _split_into_chunks(items: list[T], parts: int) -> list[list[T]]:
     return [items[a:b] for a, b in pairwise(ends)]
 
 
+def thin_out(items: Sequence[T], fails: Callable[[list[T]], bool]) -> list[T]:
+    """Remove halves of ``items``, then quarters and so on, each time from the last to the first.
+
+    Unlike `ddmin`, this does not start again after a success. So it calls ``fails`` only about
+    twice for each item, but its result need not be 1-minimal.
+    """
+    current, length = list(items), len(items)
+    while length > 1:
+        length = (length + 1) // 2
+        for end in range(len(current), 0, -length):
+            rest = current[: max(0, end - length)] + current[end:]
+            if fails(rest):
+                current = rest
+    return current
+
+
 def minimize_integer(low: int, high: int, fails: Callable[[int], bool], grain: int = 1) -> int:
     """Find a small number from ``low`` to ``high`` for which ``fails`` returns true.
 

@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.sim.explore.shrink import ddmin, minimize_integer
+from splitbrain.sim.explore.shrink import ddmin, minimize_integer, thin_out
 
 
 @pytest.mark.slow
@@ -61,3 +61,16 @@ def test_least_finds_the_minimum_within_the_grain(low: int, more: int, grain: in
     for border in {low, (low + high) // 2, high}:
         found = minimize_integer(low, high, lambda n, border=border: n >= border, grain)
         assert border <= found <= min(high, border + grain)
+
+
+@pytest.mark.parametrize("needed", [set(), {0}, {39}, {3, 4, 20}, set(range(0, 40, 2))])
+def test_thin_out_keeps_the_required_items_with_few_tests(needed: set[int]) -> None:
+    tested = []
+
+    def fails(some: list[int]) -> bool:
+        tested.append(some)
+        return needed <= set(some)
+
+    assert thin_out(range(40), fails) == sorted(needed)
+    assert tested[0] == list(range(20))
+    assert len(tested) <= 2 + 4 + 8 + 14 + 20 + 40  # the parts of 20, 10, 5, 3, 2 and 1 items

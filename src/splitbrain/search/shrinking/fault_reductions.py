@@ -24,11 +24,13 @@ from splitbrain.sim.faults.faults import (
     Twin,
     node_targets,
 )
+from splitbrain.sim.faults.plan import Plan, serialize_plan
 from splitbrain.sim.faults.repetition import MAX_REPETITIONS
 
 GRAINS = (SECOND, 100 * MS, 10 * MS, MS)
 _LINK_EFFECTS = ("loss", "delay_us", "jitter_us", "duplicate", "corrupt", "reorder")
 _RANDOM_SHAPES = ("majority", "minority", "bridge", "halves")
+_SHORTEST_SERIES = 5  # delta debugging is quick enough for fewer faults
 _SIDES = ("talks_to", "both_talk_to")
 
 
@@ -45,6 +47,23 @@ def draws_at_random(fault: Fault) -> bool:
     return any(
         one.kind == "random" for some in (*lists, *getattr(fault, "groups", ())) for one in some
     )
+
+
+def group_by_series(faults: Sequence[Fault]) -> list[list[int]]:
+    """Group the positions of a plan's faults, so that each repeated fault is one group.
+
+    A plan that is being shrunk lists each repetition by itself, so a *series* is recognized by its
+    faults, which differ only in their times. Any other fault is a group of its own.
+    """
+    alike: dict[str, list[int]] = {}
+    for index, entry in enumerate(serialize_plan(Plan(tuple(faults)))):
+        effect = {key: entry[key] for key in entry if key not in ("at", "until", "optional")}
+        alike.setdefault(repr(effect), []).append(index)
+    groups: list[list[int]] = []
+    for positions in alike.values():
+        is_series = len(positions) >= _SHORTEST_SERIES
+        groups += [positions] if is_series else [[index] for index in positions]
+    return sorted(groups)
 
 
 def moved_earlier(faults: Sequence[Fault], from_us: int, to_us: int) -> Iterator[Fault]:
@@ -135,7 +154,7 @@ def with_fewer_effects(fault: Fault) -> Iterator[Fault]:
 def with_fewer_repetitions(fault: Fault) -> Iterator[Fault]:
     """Yield variants of a triggered fault that fire less often, the least often first.
 
-    Timed repetitions are separate faults of the plan, which delta debugging removes.
+    Timed repetitions are separate faults of the plan; see `group_by_series`.
     """
     if fault.after is None:
         return

@@ -12,6 +12,7 @@ the class that a user's class extends, if it passes the original. The passes:
 * Remove the faults that had no effect, and end the run soon after the failure.
 * If more than ten faults remain, move those shortly before the violation to the start of the run.
 * Remove faults, then operations, by delta debugging (Zeller and Hildebrandt, IEEE TSE 28(2), 2002).
+  A repeated fault is first removed as a whole, then shortened, and only then thinned out.
 * Remove nodes and idle clients, and merge faults of one kind.
 * Remove ``random_ties``, service times, disk and clock settings, loss and jitter.
 * Replace random loss with faults that drop particular messages, and roles with named nodes.
@@ -25,6 +26,7 @@ import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
+from itertools import chain
 from typing import Any
 
 from splitbrain.scenarios.loader import from_value
@@ -42,7 +44,7 @@ from splitbrain.search.shrinking.cluster_reductions import (
 from splitbrain.search.shrinking.configuration import ConfigurationShrinker
 from splitbrain.search.shrinking.message_losses import with_explicit_losses
 from splitbrain.search.shrinking.workload import expand_workload, with_lowest_client_numbers
-from splitbrain.sim.explore.shrink import ddmin, minimize_integer
+from splitbrain.sim.explore.shrink import ddmin, minimize_integer, thin_out
 from splitbrain.sim.faults.faults import Fault
 from splitbrain.sim.faults.plan import Plan, serialize_plan
 from splitbrain.sim.units import format_duration, parse_duration
@@ -225,8 +227,20 @@ class Shrinker:
         return self._try_plan((one for one in self.faults if one.at_us < until_us), until_us)
 
     def drop_faults(self) -> None:
-        """Remove as many faults as possible by delta debugging."""
-        ddmin(self.faults, lambda some: self.try_faults(some, other_seeds=len(some) < 4))
+        """Remove as many faults as possible: first whole series, and then their repetitions."""
+        faults = self.faults
+
+        def try_groups(groups: Iterable[list[int]], series: Sequence[int] = ()) -> bool:
+            kept = [faults[index] for index in sorted(chain(series, *groups))]
+            return self.try_faults(kept, other_seeds=len(kept) < 4)
+
+        groups = ddmin(fault_changes.group_by_series(faults), try_groups)
+        count = len(self.faults)
+        for position, series in enumerate(groups):
+            others = [*groups[:position], *groups[position + 1 :]]
+            groups[position] = thin_out(series, partial(try_groups, others))
+        if len(self.faults) < count:  # the removed repetitions may have needed other faults
+            self.drop_faults()
 
     def drop_calls(self) -> None:
         """List the client traffic as explicit operations, then remove as many as possible."""
