@@ -279,10 +279,9 @@ def _find_wrong_output(
     last = end - 1
     if rule is DETECTION_TIME:
         return record.find_first_output_equal_to(suspected=False, from_us=start, to_us=last)
-    while mistake := record.find_first_output_equal_to(suspected=True, from_us=start, to_us=last):
-        correction = record.find_first_output_equal_to(
-            suspected=False, from_us=mistake.time_us, to_us=last
-        )
+    changes = record.suspicion_changes()  # only once, because loss can cause thousands of mistakes
+    while mistake := record.find_output_among(changes, True, start, last):
+        correction = record.find_output_among(changes, False, mistake.time_us, last)
         start = end if correction is None else correction.time_us
         # A monitor cannot correct a mistake while it is paused.
         running = _without((mistake.time_us, start), own_pauses)

@@ -221,7 +221,12 @@ class PairRecord:
         Only the interval ``[from_us, to_us]`` is searched. The result carries the event id of the
         transition that set this output, even if that transition happened before ``from_us``.
         """
-        changes = self.suspicion_changes()
+        return self.find_output_among(self.suspicion_changes(), suspected, from_us, to_us)
+
+    def find_output_among(
+        self, changes: list[Change], suspected: bool, from_us: int, to_us: int
+    ) -> Change | None:
+        """Internal. Search as `find_first_output_equal_to` does, given `suspicion_changes`."""
         at = bisect_right(changes, from_us, key=_change_time)
         if at and changes[at - 1].suspected == suspected:
             return Change(from_us, suspected, changes[at - 1].event_id)
