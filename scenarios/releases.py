@@ -429,6 +429,15 @@ class Release(NamedTuple):
         """
         return self >= (1, 3)
 
+    @property
+    def unifies_auto_checks(self) -> bool:
+        """Whether ``checks: auto`` takes a fault to end when it does, however that is written.
+
+        The bounds and the default duration follow from that. They also allow for less silence under
+        a partial loss that ends, and for more checks of a class written from scratch.
+        """
+        return self >= (1, 3)
+
 
 def _release_of(version: object) -> Release | None:
     found = _VERSION.fullmatch(str(version))

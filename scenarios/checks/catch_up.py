@@ -279,7 +279,8 @@ def _why_untested(run: RunResult, bound_us: int) -> str:
         # Allow for an election after the last fault, which should take less than another bound.
         advice = _advise_duration(run, due_us + bound_us)
         return f"the run ends before the bound expires at {_format_time(due_us)}{advice}"
-    return "no leader had a commit index above 0 and a live follower within reach for a whole bound"
+    bound = format_duration(round_up(bound_us, digits=2))
+    return f"no leader had a commit index above 0 and a live follower within reach for {bound}"
 
 
 def _advise_duration(run: RunResult, due_us: int) -> str:

@@ -34,6 +34,8 @@ TYPICAL = 0.5
 SLOW = 0.95
 MAX_DRIFT_PPM = 100_000
 """The largest `total_drift_ppm` that `recovers` and the derived time bounds allow for."""
+MIN_EXCHANGED = 0.01
+"""A link is of no use if a request and its answer both arrive with a lower probability."""
 _SAMPLES = 200
 
 

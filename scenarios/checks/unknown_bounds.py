@@ -20,11 +20,14 @@ from typing import TYPE_CHECKING, NamedTuple
 from splitbrain.protocols.contract import field_of, kind_of
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.checker_inputs import down_times, rumor_arrivals
+from splitbrain.scenarios.checks.connectivity import is_steady_loss
 from splitbrain.scenarios.checks.deadlines import NamedResults, stable_from
 from splitbrain.scenarios.checks.definition import Checker, Parameters
-from splitbrain.scenarios.checks.failure_detectors import per_detector
+from splitbrain.scenarios.checks.failure_detectors import check_timing, per_detector
 from splitbrain.scenarios.checks.rumors import check_delivery, unlearned_publications
+from splitbrain.scenarios.runs.unchecked_logs import UNDECIDED_CATCH_UP
 from splitbrain.sim.check import detectors, gossip
+from splitbrain.sim.check.detector_timing import DETECTION_TIME
 from splitbrain.sim.check.detectors import EVENTUAL_STRONG_ACCURACY, STRONG_COMPLETENESS
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Ok, Result, Unknown, Violated
@@ -38,6 +41,7 @@ if TYPE_CHECKING:
 SEEN = Obligation("seen-to-hold", "guarantees without a time bound")
 _FINAL_SHARE = 4  # a state must last for the last quarter of the time since the faults
 _DETECTION_MARGIN = 2  # in multiples of the longest time that a detection took in the run
+_NEVER_SUSPECTED = "no node was ever suspected, not even one that crashed; let it stay down"
 
 
 class Unmet(NamedTuple):
@@ -54,6 +58,15 @@ def calm_from_us(run: RunResult, check: str) -> int:
         return max((at_us for at_us, _, _ in run.cluster.lifecycle), default=0)
     calls_us = (call.invoked_us for call in run.history if check == "delivered-to-all")
     return max(stable_from(run), max(calls_us, default=0))
+
+
+def has_lasting_loss(run: RunResult) -> bool:
+    """Return whether some link loses or corrupts messages until the end of a run."""
+    scenario = run.scenario
+    if scenario.has_lossy_links and scenario.link_losses_end_us is None:
+        return True
+    links = scenario.topology.configured_links()
+    return any(link.corrupt for link in links) or any(map(is_steady_loss, run.plan))
 
 
 def _final_period_start_us(run: RunResult, check: str) -> int:
@@ -180,15 +193,17 @@ def _has_crash(records: Sequence[PairRecord]) -> bool:
     return any(record.target_downtimes() for record in records)
 
 
+def _has_suspicion(records: Sequence[PairRecord]) -> bool:
+    return any(change.suspected for record in records for change in record.suspicion_changes())
+
+
 def _see_accuracy(records: Sequence[PairRecord], run: RunResult, p: Parameters) -> Result:
     from_us = _final_period_start_us(run, "eventual-strong-accuracy")
     result = detectors.check_eventual_strong_accuracy(records, from_us, 0)
-    changes = (change for record in records for change in record.suspicion_changes())
-    if not isinstance(result, Ok) or any(change.suspected for change in changes):
+    if not isinstance(result, Ok) or _has_suspicion(records):
         return result
     if _has_crash(records):
-        why = "no node was ever suspected, not even one that crashed; let it stay down"
-        return Evidence().lacks(EVENTUAL_STRONG_ACCURACY, why)
+        return Evidence().lacks(EVENTUAL_STRONG_ACCURACY, _NEVER_SUSPECTED)
     # This is a caveat and no untested rule, because a campaign must test every rule of its checks.
     caveat = "not tested: strong completeness, because no node crashed"
     return replace(result, evidence={**result.facts(), "caveat": caveat})
@@ -214,19 +229,50 @@ def bounds_of(check: str, parameters: Parameters, bound_us: int) -> dict[str, in
     return {"bound_us": bound_us, "max_mistake_us": mistake_us}
 
 
-def _see_in_time_left(check: str, run: RunResult, p: Parameters) -> Result | dict[str, Result]:
+def _see_in_time_left(
+    check: str, run: RunResult, p: Parameters, evaluate: Checker | None = None
+) -> Result | dict[str, Result]:
     """Evaluate a check with the longest bound that ends before the run's final period."""
     bound_us = _final_period_start_us(run, check) - calm_from_us(run, check)
     if bound_us <= 0:
         return Evidence().undecided(SEEN, "the faults are not over when the run ends")
-    return BUNDLED_CHECKS[check].evaluate(run, {**p, **bounds_of(check, {}, bound_us)})
+    evaluate = evaluate or BUNDLED_CHECKS[check].evaluate
+    return evaluate(run, {**p, **bounds_of(check, {}, bound_us)})
+
+
+def _see_timing(records: Sequence[PairRecord], run: RunResult, p: Parameters) -> Result:
+    """Treat an untested rule as `_see_accuracy` does, where this stands in for accuracy."""
+    result = check_timing(records, run, p)
+    untested = [rule.id for rule, instances in result.evaluated if not instances]
+    if not isinstance(result, Ok) or not untested or not has_lasting_loss(run):
+        return result
+    if _has_crash(records) and not _has_suspicion(records):
+        return Evidence().lacks(DETECTION_TIME, _NEVER_SUSPECTED)
+    tested = tuple(one for one in result.evaluated if one.instances)
+    caveat = f"not tested: {', '.join(untested)} of timely-detection"
+    return replace(result, evaluated=tested, evidence={**result.facts(), "caveat": caveat})
+
+
+def _see_catch_up(run: RunResult, p: Parameters) -> Result | dict[str, Result]:
+    """Measure stalls against the final period, if no leader has lasted for the time before it."""
+    result = _see_in_time_left("replicated-log", run, p)
+    if not (isinstance(result, Ok) and UNDECIDED_CATCH_UP in result.facts()):
+        return result
+    bound_us = run.end_us - _final_period_start_us(run, "replicated-log")
+    result = BUNDLED_CHECKS["replicated-log"].evaluate(run, {**p, "bound_us": bound_us})
+    if isinstance(result, Violated):
+        why = "a follower got no further for a quarter of the time since the faults"
+        return Evidence().undecided(SEEN, why)
+    return result
 
 
 CHECKERS: dict[str, Checker] = {
-    **{
-        check: partial(_see_in_time_left, check)
-        for check in ("atomic-commit", "eventual-leader", "replicated-log", "timely-detection")
-    },
+    "atomic-commit": partial(_see_in_time_left, "atomic-commit"),
+    "eventual-leader": partial(_see_in_time_left, "eventual-leader"),
+    "replicated-log": _see_catch_up,
+    "timely-detection": partial(
+        _see_in_time_left, "timely-detection", evaluate=per_detector(DETECTION_TIME, _see_timing)
+    ),
     "delivered-to-all": _see_delivery,
     "eventual-strong-accuracy": per_detector(EVENTUAL_STRONG_ACCURACY, _see_accuracy),
     "eventually-perfect": per_detector(STRONG_COMPLETENESS, _see_both),

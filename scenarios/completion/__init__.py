@@ -23,7 +23,8 @@ In reading order:
 
 * `short_scenarios` decides what is missing, and fills it in. It takes what is particular to a
   protocol from that protocol's record in :mod:`splitbrain.scenarios.process.profiles`.
-* `conditions` summarizes the links and the faults.
+* `conditions` summarizes the links and the faults, and `exclusions` says which guarantees they rule
+  out. Both also serve a class written from scratch.
 * `guarantees` defines what a protocol promises under those conditions. `raft_guarantees` and its
   three siblings derive that, and `detector_bounds` finds the time bounds of a failure detector.
 * `reasons` words why a guarantee or its bound is left out, and what would bring it back.

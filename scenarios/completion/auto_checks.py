@@ -14,8 +14,9 @@ from typing import Any, NamedTuple
 
 from splitbrain.scenarios.checks.rounding import round_up
 from splitbrain.scenarios.completion.conditions import Conditions
+from splitbrain.scenarios.completion.exclusions import with_offer_to_list
 from splitbrain.scenarios.completion.guarantees import Guarantee
-from splitbrain.scenarios.completion.reasons import Reason
+from splitbrain.scenarios.completion.reasons import Reason, as_detail
 from splitbrain.scenarios.completion.unbounded_checks import lacks_bound
 from splitbrain.scenarios.model import AUTO, Omission, Scenario, split_entry
 from splitbrain.sim.units import format_duration
@@ -70,7 +71,7 @@ def complete_checks(
     ]
     checked = [*chosen, *filter(is_listed, guarantees)]
     omitted = [_omission(guarantee, checked) for guarantee in left_out if not is_listed(guarantee)]
-    return [*own, *listed], list(dict.fromkeys(omitted))
+    return [*own, *listed], with_offer_to_list(list(dict.fromkeys(omitted)), conditions)
 
 
 def _choose(
@@ -89,7 +90,7 @@ def _choose(
         if not guarantee.is_in_auto:
             if not guarantee.why_not_in_auto:
                 continue
-            guarantee = replace(guarantee, unless=guarantee.why_not_in_auto)
+            guarantee = replace(guarantee, unless=guarantee.why_not_in_auto, options={})
         why = guarantee.unless
         due_us = start_us + guarantee.bound_us
         if conditions.drift_ppm and conditions.has_open_end:
@@ -126,11 +127,12 @@ def _has_bound(guarantee: Guarantee) -> bool:
 
 
 def _omission(guarantee: Guarantee, checked: Iterable[Guarantee]) -> Omission:
-    if guarantee.subject and guarantee.lacks_only_bound:
-        return Omission(f"the time bound of {guarantee.subject}", guarantee.unless)
+    name = f"{guarantee.check} of {guarantee.detector}" if guarantee.detector else guarantee.check
+    if guarantee.lacks_only_bound:  # the verdict's line says "no time bound"
+        subject = guarantee.subject or name
+        return Omission(f"the time bound of {subject}", as_detail(guarantee.unless))
     if guarantee.subject:
         return Omission(guarantee.subject, guarantee.unless)
-    name = f"{guarantee.check} of {guarantee.detector}" if guarantee.detector else guarantee.check
     if any((one.check, one.detector) == (guarantee.check, guarantee.detector) for one in checked):
         return Omission(f"the time bound of {name}", guarantee.unless)
     return Omission(name, guarantee.unless)

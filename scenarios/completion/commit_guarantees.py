@@ -9,8 +9,9 @@ from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.owed_transactions import decision_timeouts_us
 from splitbrain.scenarios.checks.tolerance import parameters_of
 from splitbrain.scenarios.completion.conditions import Conditions
+from splitbrain.scenarios.completion.exclusions import can_be_seen, why_ruled_out
 from splitbrain.scenarios.completion.guarantees import Guarantee
-from splitbrain.scenarios.completion.reasons import Reason, all_reasons
+from splitbrain.scenarios.completion.reasons import Reason
 from splitbrain.scenarios.model import AUTO, Scenario
 
 
@@ -18,9 +19,11 @@ def commit_guarantees(scenario: Scenario, node: Any, conditions: Conditions) -> 
     """Yield the guarantees of two-phase commit. `atomic-commit` is safe even without a bound."""
     yield Guarantee("atomic-commit", unless=conditions.byzantine)
     bound_us = decision_timeouts_us(node) + 8 * conditions.network.slowest_us
-    unless = all_reasons(conditions.unmodelled, conditions.endless, conditions.lossy)
-    ruled_out = conditions.byzantine or conditions.endless or conditions.lossy
-    lacks_only_bound = not ruled_out and scenario.release.checks_all_unknown_bounds
+    # The bound allows for no second attempt, so any loss rules it out.
+    ruled_out = why_ruled_out("atomic-commit", scenario, conditions) or conditions.lossy
+    unless = ruled_out or conditions.unmodelled
+    is_visible = not ruled_out or can_be_seen("atomic-commit", scenario, conditions)
+    lacks_only_bound = is_visible and scenario.release.checks_all_unknown_bounds
     yield Guarantee("atomic-commit", bound_us, unless, lacks_only_bound=lacks_only_bound)
     # Only what a transaction reads can show that another one was not atomic.
     has_reads = any(item.arguments.get("read") for item in scenario.workload)

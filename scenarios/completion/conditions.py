@@ -26,7 +26,7 @@ from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.runs.fault_entries import name_fault
 from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec, find_kinds_by_name
-from splitbrain.sim.links.links import LinkSpec, link_mapping
+from splitbrain.sim.links.links import LinkSpec
 from splitbrain.sim.topology.topology import GraphTopology
 from splitbrain.sim.units import format_duration
 
@@ -139,8 +139,8 @@ def conditions_of(scenario: Scenario) -> Conditions:
         unmodelled=why_unmodelled(),
         unmodelled_for_gossip=why_unmodelled(allows_offsets=scenario.release.allows_for_clocks),
         unmodelled_for_detector=why_unmodelled(allows_offsets=is_local, is_local=is_local),
-        endless=next(_endless_faults(scenario), ""),
-        lossy=next(_lasting_losses(scenario, summary), ""),
+        endless=all_reasons(*_endless_faults(scenario)),
+        lossy=all_reasons(*_lasting_losses(scenario, summary)),
         has_heavy_tail=any(map(_has_heavy_tail, filter(None, links))),
         untimed=next(_untimed_faults(scenario), ""),
     )
@@ -159,8 +159,11 @@ def planned_end_us(fault: f.Fault, scenario: Scenario) -> int | None:
 
     A fault that waits for an event is taken to start at once, unless it has a limit.
     """
+    endings = (later for later in scenario.faults if _ends(later, fault, scenario))
+    endings_us = (later.until_us or later.at_us for later in endings)
     if fault.until_us is not None:
-        return fault.until_us
+        may_end_early = fault.ended_by and not fault.after and scenario.release.unifies_auto_checks
+        return min((fault.until_us, *endings_us)) if may_end_early else fault.until_us
     if _is_triggered_until_end(fault):
         return None
     if (after := fault.after) is not None and (after.for_us or fault.without_end == "instant"):
@@ -170,8 +173,7 @@ def planned_end_us(fault: f.Fault, scenario: Scenario) -> int | None:
         return fault.at_us
     if after is not None:  # it may start after the entry that would end it
         return None
-    endings = (later for later in scenario.faults if _ends(later, fault))
-    return min((later.at_us for later in endings), default=None)
+    return min(endings_us, default=None)
 
 
 def _is_triggered_until_end(fault: f.Fault) -> bool:
@@ -191,10 +193,12 @@ def _has_open_end(fault: f.Fault) -> bool:
     return waits and fault.until_us is None
 
 
-def _ends(later: f.Fault, fault: f.Fault) -> bool:
+def _ends(later: f.Fault, fault: f.Fault, scenario: Scenario) -> bool:
     """Return whether ``later`` is sure to end ``fault`` on all of its nodes."""
-    is_ending = f.NAMES[type(later)] == fault.ended_by and later.after is None
-    if not is_ending or later.at_us <= fault.at_us:
+    is_ending = f.NAMES[type(later)] == fault.ended_by
+    if isinstance(later, f.Restart) and scenario.release.unifies_auto_checks:
+        is_ending = isinstance(fault, f.Crash | f.Pause) and later.parameters is None
+    if not is_ending or later.after is not None or later.at_us <= fault.at_us:
         return False
     if isinstance(fault, f.Crash) and fault.escape is not None:  # it waits for the node's next step
         return False
@@ -302,15 +306,13 @@ def _lasting_losses(scenario: Scenario, summary: NetworkSummary) -> Iterator[str
     for fault in summary.lasting:
         if isinstance(fault, f.Link) and (fault.loss or fault.corrupt):
             yield Reason.LASTING_LOSS(fault=name_fault(fault))
-    has_common_loss = "loss" in link_mapping(scenario.raw.get("link"))
+    has_end = scenario.link_losses_end_us is not None
+    is_loss_over = has_end and scenario.release.unifies_auto_checks
     for link in filter(None, summary.node_links):
-        if link.loss and has_common_loss and scenario.loss_until_us is None:
-            until_us = _faults_end_us(scenario) or SECOND
-            yield Reason.LINK_LOSS(until=format_duration(until_us))
-        elif link.loss or link.corrupt:
-            yield Reason.LOSSY_LINK_KEY(key="loss" if link.loss else "corrupt")
-        elif link.burst and scenario.link_losses_end_us is None:
-            yield Reason.LOSSY_LINK_KEY(key="burst")
+        if (link.loss and not is_loss_over) or (link.burst and not has_end):
+            yield Reason.LINK_LOSS(until=format_duration(_faults_end_us(scenario) or SECOND))
+        if link.corrupt:
+            yield Reason.CORRUPTING_LINK()
 
 
 def _repeats_with_ends(fault: f.Fault) -> bool:
@@ -432,7 +434,7 @@ def _unmodelled_clocks(scenario: Scenario, *, allows_offsets: bool) -> Iterator[
 def _unmodelled_link_settings(link: LinkSpec | None, scenario: Scenario) -> Iterator[str]:
     if link is None:
         is_large = len(scenario.nodes) > MAX_NODES_WITH_OWN_LINKS
-        limit = f", for up to {MAX_NODES_WITH_OWN_LINKS} nodes" if is_large else ""
+        limit = f" with more than {MAX_NODES_WITH_OWN_LINKS} nodes" if is_large else ""
         yield Reason.TOPOLOGY(limit=limit)
         return
     for field in fields(link):

@@ -61,6 +61,12 @@ class Arrivals:
     skew_us: int = 0
     drift_ppm: int = 0
 
+    @property
+    def needed_timeout_us(self) -> int:
+        """The silence that a live peer can cause after the faults, without any loss."""
+        # A heartbeat may come late by the jitter, and the mean may be learned from early ones.
+        return _drifted_us(self.interval_us + 2 * self.network.jitter_us, self.drift_ppm)
+
 
 class Timeouts(NamedTuple):
     """An estimator's timeouts under the worst arrivals.
@@ -102,7 +108,12 @@ def arrivals_of(
         if isinstance(fault, f.OneMessage) and not length_us:
             length_us = fault.times * interval_us
         only_delays = isinstance(fault, f.Link) and not (fault.loss or fault.corrupt)
-        gap_us += fault.longest_delay_us + (0 if only_delays else length_us + interval_us)
+        silence_us = length_us
+        if isinstance(fault, f.Link) and scenario.release.unifies_auto_checks:
+            delivered = (1 - fault.loss) * (1 - fault.corrupt) * (1 - network.loss)
+            if 0 < delivered < 1:
+                silence_us = min(length_us, interval_us * ceil(log(RISK) / log(1 - delivered)))
+        gap_us += fault.longest_delay_us + (0 if only_delays else silence_us + interval_us)
         disturbed_us += length_us + fault.longest_delay_us + interval_us
         holds_back = not isinstance(fault, f.Partition | f.Link | f.OneMessage)
         stale_us += fault.longest_delay_us + (length_us if holds_back else 0)
@@ -179,10 +190,8 @@ def _drifted_us(time_us: int, ppm: int) -> int:
 
 
 def _measure_timeouts(fresh: Estimator, arrivals: Arrivals, creep_us: int) -> Timeouts:
-    network = arrivals.network
     interval_us = arrivals.interval_us
-    # A heartbeat may come late by the jitter, and the mean may have been learned from early ones.
-    needed_us = _drifted_us(interval_us + 2 * network.jitter_us, arrivals.drift_ppm) + creep_us
+    needed_us = arrivals.needed_timeout_us + creep_us
     longest_us = 0
     mistaken = 0  # in intervals
     # An estimator that expects heartbeats at fixed times, as NFD-S does, sees them shifted.

@@ -8,7 +8,10 @@ from math import ceil, log
 from typing import Any
 
 from splitbrain.protocols.derived_defaults import is_default
+from splitbrain.protocols.detectors.chen import NfdE, NfdS
 from splitbrain.protocols.detectors.estimator import Estimator
+from splitbrain.protocols.detectors.phi_accrual import PhiAccrual
+from splitbrain.protocols.detectors.timeouts import Deadline, FixedTimeout
 from splitbrain.protocols.values import SECOND
 from splitbrain.scenarios.auto.fault_model import fault_model
 from splitbrain.scenarios.checks.network_summary import Network
@@ -19,17 +22,25 @@ from splitbrain.scenarios.completion.conditions import (
     planned_end_us,
 )
 from splitbrain.scenarios.completion.detector_bounds import Arrivals, arrivals_of, timeouts_of
+from splitbrain.scenarios.completion.exclusions import can_be_seen, why_ruled_out
 from splitbrain.scenarios.completion.guarantees import (
     Guarantee,
-    first_reason,
     unmodelled_parameters,
 )
-from splitbrain.scenarios.completion.reasons import Reason, with_aside
+from splitbrain.scenarios.completion.reasons import Reason, all_reasons, first_reason, with_aside
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.fault_entries import name_fault
 from splitbrain.sim.faults.faults import CrashLoop, Fire, Recover, Restart
 from splitbrain.sim.topology.topology import GraphTopology
 from splitbrain.sim.units import format_duration
+
+_MARGIN_SETTINGS = {
+    FixedTimeout: "timeout",
+    Deadline: "acceptable_pause",
+    PhiAccrual: "threshold",
+    NfdS: "delta",
+    NfdE: "alpha",
+}
 
 
 def detector_guarantees(
@@ -68,7 +79,11 @@ class _Detector:
         self.orphaned = _why_orphaned(scenario, conditions)
         self.too_short = _why_too_short(fresh, self.arrivals) if mistaken_us is None else ""
         self.is_hasty = bool(self.too_short) and not unbounded
-        lasting = first_reason(conditions.byzantine, conditions.endless, conditions.lossy)
+        lasting = why_ruled_out("eventually-perfect", scenario, conditions)
+        if lasting and not conditions.byzantine:
+            # To end the faults brings accuracy back only if nothing else stands against it.
+            heavy_tail = Reason.HEAVY_TAIL() if conditions.has_heavy_tail else ""
+            lasting = all_reasons(lasting, self.too_short if self.is_hasty else "", heavy_tail)
         self.inaccurate = first_reason(lasting, self.unknown, self.too_short)
         self.incomplete = self.unknown or self.orphaned
         self.untimely = self.unknown or conditions.endless or self.too_short or self.orphaned
@@ -111,6 +126,19 @@ def _completeness(d: _Detector) -> Guarantee:
 
 
 def _timeliness(d: _Detector) -> Guarantee:
+    """Under loss no timeout stays accurate, so demand at least that each false suspicion ends."""
+    timely = _outage_detection(d)
+    if timely.is_in_auto and (timely.lacks_only_bound or not timely.unless):
+        return timely
+    # A detector that errs between any two heartbeats would pass, since each mistake is short.
+    if d.is_hasty or d.orphaned or not d.conditions.lossy:
+        return timely
+    if not can_be_seen(timely.check, d.scenario, d.conditions):
+        return timely
+    return replace(timely, why_not_in_auto=d.conditions.lossy, lacks_only_bound=True)
+
+
+def _outage_detection(d: _Detector) -> Guarantee:
     """Demand that an outage is detected. The other checks look only at nodes that stay down."""
     options = _tolerated_mistakes(d.scenario, d.arrivals, d.heard_us)
     timely = Guarantee("timely-detection", d.timely_us, d.untimely, options=options)
@@ -119,7 +147,8 @@ def _timeliness(d: _Detector) -> Guarantee:
         is_ruled_out = d.conditions.byzantine or d.conditions.endless or d.is_hasty or d.orphaned
         return replace(timely, is_in_auto=is_due, lacks_only_bound=is_due and not is_ruled_out)
     if d.bound_us < d.outage_us and not d.is_outage_long:
-        hidden = Reason.HIDDEN_OUTAGE(delay=format_duration(d.arrivals.stale_us))
+        needed = format_duration(round_up(d.conditions.with_drift(d.timely_us), digits=2))
+        hidden = Reason.HIDDEN_OUTAGE(delay=format_duration(d.arrivals.stale_us), needed=needed)
         return replace(timely, is_in_auto=False, why_not_in_auto=hidden)
     return replace(timely, is_in_auto=d.is_outage_long)
 
@@ -158,7 +187,10 @@ def _why_too_short(fresh: Estimator, arrivals: Arrivals) -> str:
     """Say why an estimator may never stop suspecting a live peer."""
     without_offsets = timeouts_of(fresh, replace(arrivals, skew_us=0))
     if without_offsets.mistaken_us is None:
-        return Reason.SHORT_TIMEOUT()
+        needed = format_duration(round_up(arrivals.needed_timeout_us, digits=2))
+        setting = _MARGIN_SETTINGS.get(type(fresh))
+        how = f" with a larger `{setting}`" if setting else ""
+        return Reason.SHORT_TIMEOUT(needed=needed, how=how)
     return Reason.UNSYNCHRONIZED(skew=format_duration(arrivals.skew_us))
 
 

@@ -6,14 +6,15 @@ from collections.abc import Iterator
 from math import ceil, log
 from typing import Any
 
+from splitbrain.scenarios.checks.network_summary import MIN_EXCHANGED
 from splitbrain.scenarios.completion.conditions import RISK, Conditions, planned_end_us
+from splitbrain.scenarios.completion.exclusions import can_be_seen, why_ruled_out
 from splitbrain.scenarios.completion.guarantees import (
     MIN_FAILURE,
     Guarantee,
-    first_reason,
     unmodelled_parameters,
 )
-from splitbrain.scenarios.completion.reasons import Reason, all_reasons
+from splitbrain.scenarios.completion.reasons import Reason, all_reasons, first_reason
 from splitbrain.scenarios.completion.rumor_sources import first_running_survives
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.class_loading import is_bundled_protocol
@@ -21,7 +22,6 @@ from splitbrain.scenarios.traffic.spec import WorkItem
 from splitbrain.sim.topology.topology import GraphTopology
 
 _CYCLES_PER_HOP = 3  # a guess, which only sets the default duration
-_MIN_EXCHANGED = 0.01  # the least probability that both a gossip request and its answer arrive
 
 
 def gossip_guarantees(scenario: Scenario, site: Any, conditions: Conditions) -> Iterator[Guarantee]:
@@ -37,17 +37,15 @@ def gossip_guarantees(scenario: Scenario, site: Any, conditions: Conditions) -> 
         cycles += min(cycles, _cycles_lost_to_offsets(scenario, site))
     if scenario.release.allows_for_further_hops:
         cycles += _CYCLES_PER_HOP * _further_hops(scenario)
-    yield Guarantee("delivered-to-all", cycles * cycle_us, unless, lacks_only_bound=not ruled_out)
+    is_visible = not ruled_out or can_be_seen("delivered-to-all", scenario, conditions)
+    yield Guarantee("delivered-to-all", cycles * cycle_us, unless, lacks_only_bound=is_visible)
     is_subclass = not is_bundled_protocol(type(site))
     if not ruled_out and is_subclass and scenario.release.forbids_constant_refusal:
         yield Guarantee("recovers", options={"may_refuse": []})
 
 
 def _why_ruled_out(scenario: Scenario, site: Any, conditions: Conditions) -> Iterator[str]:
-    yield conditions.byzantine
-    yield conditions.endless
-    if (1 - conditions.network.loss) ** 2 < _MIN_EXCHANGED:
-        yield Reason.TOTAL_LOSS()
+    yield why_ruled_out("delivered-to-all", scenario, conditions)
     if site.k is not None:
         yield Reason.DIES_OUT(k=site.k)
     if not _rumors_survive(scenario, site, conditions):
@@ -78,7 +76,7 @@ def _cycles_to_spread(site: Any, n_nodes: int, conditions: Conditions) -> int:
     """
     n_peers = max(1, n_nodes - 1)
     live_peers = max(1, n_peers - conditions.max_down)
-    exchanged = max(_MIN_EXCHANGED, (1 - conditions.network.loss) ** 2)
+    exchanged = max(MIN_EXCHANGED, (1 - conditions.network.loss) ** 2)
     useful = exchanged * live_peers / n_peers
     # The probabilities that none of a node's own calls succeeds, and that nobody calls it.
     calls_fail = (1 - useful) ** site.fanout

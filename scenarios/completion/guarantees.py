@@ -96,11 +96,6 @@ def _function(path: str) -> Callable[..., Any]:
     return function
 
 
-def first_reason(*reasons: str) -> str:
-    """Return the first reason that is not empty, or ""."""
-    return next(filter(None, reasons), "")
-
-
 def unmodelled_parameters(scenario: Scenario, *names: str) -> str:
     """Say that no bound is known if the scenario sets one of these parameters, or return ""."""
     given = [name for name in names if scenario.parameters.get(name) is not None]

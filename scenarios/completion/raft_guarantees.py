@@ -13,10 +13,10 @@ from splitbrain.scenarios.checks.connectivity import can_last
 from splitbrain.scenarios.checks.rounding import round_up
 from splitbrain.scenarios.checks.tolerance import NONE, parameters_of
 from splitbrain.scenarios.completion.conditions import RISK, Conditions, planned_end_us
+from splitbrain.scenarios.completion.exclusions import can_be_seen, why_ruled_out
 from splitbrain.scenarios.completion.guarantees import (
     MIN_FAILURE,
     Guarantee,
-    first_reason,
     unmodelled_parameters,
 )
 from splitbrain.scenarios.completion.reasons import Reason, all_reasons
@@ -40,12 +40,8 @@ def raft_guarantees(scenario: Scenario, server: Any, conditions: Conditions) -> 
 
     _, longest_us = options.election_timeout_us
     slowest_us = conditions.network.slowest_us
-    ruled_out = first_reason(
-        conditions.byzantine,
-        _why_endless(scenario, conditions),
-        conditions.lossy,
-        Reason.NO_MAJORITY() if 2 * conditions.max_down >= n_nodes else "",
-    )
+    conditions = replace(conditions, endless=_why_endless(scenario, conditions))
+    ruled_out = why_ruled_out("eventual-leader", scenario, conditions)
     unless = ruled_out or all_reasons(
         conditions.unmodelled,
         unmodelled_parameters(scenario, "members", "voters", "learners"),
@@ -64,9 +60,10 @@ def raft_guarantees(scenario: Scenario, server: Any, conditions: Conditions) -> 
     rounds = 2 + ceil(log(RISK) / log(split_vote))
     round_us = longest_us + 4 * slowest_us
     election_us = rounds * round_us
-    yield Guarantee("eventual-leader", election_us, unless, lacks_only_bound=not ruled_out)
+    is_visible = not ruled_out or can_be_seen("eventual-leader", scenario, conditions)
+    yield Guarantee("eventual-leader", election_us, unless, lacks_only_bound=is_visible)
     if scenario.release.demands_service and not conditions.byzantine:
-        lacks_only_bound = not ruled_out and scenario.release.checks_all_unknown_bounds
+        lacks_only_bound = is_visible and scenario.release.checks_all_unknown_bounds
         catch_up = _catch_up(scenario, options, round_us, unless)
         yield replace(catch_up, lacks_only_bound=lacks_only_bound)
     if not unless and (options.batch_us or options.max_uncommitted):

@@ -10,11 +10,9 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from pathlib import Path
 
-from splitbrain.scenarios.auto.needs import Needs
 from splitbrain.scenarios.checks.check_hints import CheckHints
 from splitbrain.scenarios.checks.declared_checks import merged_checks
-from splitbrain.scenarios.checks.parse import parse_checks
-from splitbrain.scenarios.completion.reasons import Reason
+from splitbrain.scenarios.completion.reasons import Reason, remark_of
 from splitbrain.scenarios.model import AUTO, ENDS_EARLY, Completion, Omission, Scenario, split_entry
 from splitbrain.scenarios.process.node_kinds import parse_kinds
 from splitbrain.scenarios.reading.drawn_configurations import read_with_draw
@@ -22,11 +20,10 @@ from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.reading.scenario import read_scenario
 from splitbrain.scenarios.reading.setting_paths import Raw
 from splitbrain.scenarios.releases import release_in
-from splitbrain.scenarios.runs.fitting_record import FITTED, parse_fitting
+from splitbrain.scenarios.searches.auto_checks import checks_under_faults, time_for_checks
 from splitbrain.scenarios.searches.family_choice import NoFamilyError, choose_family
 from splitbrain.scenarios.searches.portable_search import FIRST_ADAPTED, portable_data
 from splitbrain.scenarios.searches.table import FAMILY_SEARCHES
-from splitbrain.sim.faults.faults import Crash
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec
 from splitbrain.sim.units import format_duration, parse_duration
 from splitbrain.sim.validation import FieldError
@@ -64,12 +61,15 @@ def read_auto(written: Raw, source: Path | None) -> Scenario:
         omitted += unscripted
     data["checks"] = merged_checks(data["checks"], listed)
     scenario = read_with_draw(data, source)
+    names = [split_entry(one)[0] for one in listed]
+    omitted = [omission for omission in omitted if omission.guarantee not in names]
     completion = Completion(
         # The default name comes from the file's, which a sweep's workers do not know.
         written={"name": scenario.name, "title": scenario.title, **written},
         completed=scenario.raw,
         assumed={key: data[key] for key in _SHOWN if data.get(key) not in (None, given.get(key))},
-        omitted=tuple(omitted),
+        omitted=tuple(Omission(name, str(why)) for name, why in omitted),
+        limits=tuple(replace(remark_of(why), subject=name) for name, why in omitted),
         derived_bounds=(),
     )
     return replace(scenario, completion=completion)
@@ -101,19 +101,17 @@ def _without_search(data: Raw, given: Raw, source: Path | None) -> tuple[Raw, li
     if isinstance(given.get("nemesis"), Mapping) and "stop" not in given["nemesis"]:
         del timed["nemesis"]  # its faults would spread over the whole year
     draft = _read_draft(timed, source)
-    omitted = dict(_untestable_checks(draft))
-    if parse_fitting(data[FITTED]).unserved:  # no other check notices such a command
-        omitted.pop("progress", None)
-    data, omissions = _without_checks(data, omitted)
+    has_nemesis = draft.nemesis is not None
     if search_us:
         ends_us = [draft.last_planned_end_us, *(item.last_us for item in draft.workload)]
         if draft.traffic is not None:
             ends_us += [call.at_us for call in (*draft.traffic.calls, *draft.traffic.also)]
         if isinstance(draft.nemesis, NemesisSpec):
             ends_us.append(draft.nemesis.latest_fault_end_us)
-        bound_us = Needs.of(parse_checks(data["checks"])).bound_us
-        data["duration"] = format_duration(max(ends_us) + bound_us + search_us)
-    return data, omissions
+        data["duration"] = format_duration(max(ends_us) + time_for_checks(data, draft) + search_us)
+        draft = _read_draft(data, source)  # now with any nemesis
+    checks, omitted = checks_under_faults(data, draft, may_crash=has_nemesis)
+    return {**data, "checks": checks}, omitted
 
 
 def _without_checks(data: Raw, reasons: Mapping[str, str]) -> tuple[Raw, list[Omission]]:
@@ -133,17 +131,3 @@ def _checks_beyond_script(data: Raw, source: Path | None) -> Iterator[tuple[str,
     has_log = any(split_entry(one)[0] == "replicated-log" for one in data["checks"])
     if draft.never_reads and has_log:
         yield "linearizable", Reason.ONLY_WRITES()
-
-
-def _untestable_checks(draft: Scenario) -> Iterator[tuple[str, str]]:
-    """Yield the checks that a correct protocol may not pass under a file's faults, with why."""
-    lasting = [fault for fault in draft.faults if fault.until_us is None]
-    if draft.nemesis is None and not any(isinstance(fault, Crash) for fault in lasting):
-        yield "strong-completeness", "no node crashes for good"
-    if lasting:
-        yield "progress", "a fault lasts; `recovers` demands service while a majority is up"
-    if not all(isinstance(fault, Crash) for fault in lasting):
-        yield "eventual-strong-accuracy", "a fault other than a crash lasts"
-    if draft.has_lossy_links and draft.link_losses_end_us is None:
-        for check in ("progress", "eventual-strong-accuracy"):
-            yield check, "the links never stop losing messages"

@@ -1,4 +1,4 @@
-"""Explains a guarantee that is unmet because the live nodes cannot talk to each other.
+"""Explains a guarantee that is unmet because too little gets through between live nodes.
 
 Suppose that a crash cuts a line of gossiping nodes in two. No duration then gets the rumor across,
 and neither does ``mode: hops``, since the crashed node was the only relay.
@@ -9,8 +9,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from splitbrain.protocols.values import NodeId
-from splitbrain.scenarios.checks.connectivity import RELAY, Damage, lasting_records
+from splitbrain.scenarios.checks.connectivity import RELAY, Damage, is_steady_loss, lasting_records
+from splitbrain.scenarios.checks.network_summary import MIN_EXCHANGED, NetworkSummary
 from splitbrain.scenarios.checks.service_limits import is_raft, why_voters_may_differ
+from splitbrain.scenarios.checks.unknown_bounds import has_lasting_loss
+from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.node_lists import format_nodes
 from splitbrain.sim.topology.topology import GraphTopology
@@ -59,10 +62,25 @@ def describe_disconnection(run: RunResult, check: str) -> str:
             "to the `topology`, or give any crash a length with `for`"
         )
     if needs_majority:
+        if 2 * len(live.nodes) <= len(run.scenario.nodes):
+            return "no majority is up at the end; give the crashes a length with `for`"
         votes = (len(list(live.peers_of(node, live.nodes))) for node in live.nodes)
         if 2 * max(votes, default=0) <= len(run.scenario.nodes):
             remedy = "add links to the `topology`" if apart else _remedy_for_links(run)
             return f"no live node has links to a majority; {remedy or _UNKNOWN_CAUSE}"
+    return ""
+
+
+def describe_bad_luck(run: RunResult, check: str) -> str:
+    """Say why chance can make a correct protocol miss a guarantee for good, or return ""."""
+    loss = NetworkSummary(run.scenario, list(filter(is_steady_loss, run.plan))).pace.loss
+    tolerates_loss = check in ("delivered-to-all", "strong-completeness")
+    if (1 - loss) ** 2 < MIN_EXCHANGED or (has_lasting_loss(run) and not tolerates_loss):
+        return "messages are lost until the end of the run"
+    site = run.cluster.nodes[run.scenario.nodes[0]].process
+    is_bundled_gossip = under_test(run.scenario.kinds.classes[0]).family == "rumor"
+    if is_bundled_gossip and (k := getattr(site, "k", None)) is not None:
+        return f"with `k: {k}`, a rumor may die out before it reaches everyone"
     return ""
 
 

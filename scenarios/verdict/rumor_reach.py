@@ -25,12 +25,9 @@ from splitbrain.scenarios.verdict.control import (
 )
 from splitbrain.scenarios.verdict.experiment import Outcome, is_violated
 from splitbrain.scenarios.verdict.simulator import Simulator, without_checks
-from splitbrain.scenarios.verdict.unmet_guarantees import with_only
+from splitbrain.scenarios.verdict.unmet_guarantees import SEEDS, with_only
 
 _CHECK = "delivered-to-all"
-# A rumor either dies early or goes far. If two classes are alike, one has all the early deaths of
-# this many seeds each with a probability below one in ten million.
-_SEEDS = 12
 
 
 def is_short(run: RunResult) -> bool:
@@ -53,7 +50,7 @@ def _reach(run: RunResult) -> int:
 def examine(run: RunResult, simulator: Simulator) -> Outcome:
     """Replace the run by one that demands delivery, if the bundled class reaches far more."""
     same = replace(without_checks(run.scenario), faults=run.initial_plan, nemesis=None)
-    seeds = seeds_from(run.seed, _SEEDS)
+    seeds = seeds_from(run.seed, SEEDS)
     own = [_reach(run)]
     bundled = []
 
@@ -76,7 +73,7 @@ def examine(run: RunResult, simulator: Simulator) -> Outcome:
     check = partial(check_with, ())
     result = simulator.run_variant(demanding, run.seed, check=check, is_shown=True)
     text = (
-        f"with this k a rumor may die out, but in {_SEEDS} seeds this class passes rumors on at "
+        f"with this k a rumor may die out, but in {SEEDS} seeds this class passes rumors on at "
         f"most {max(own)} times, and the bundled class at least {min(bundled)} times"
     )
     return Outcome(text, replacement=result if is_violated(result) else None)

@@ -25,7 +25,6 @@ from splitbrain.scenarios.runs.caveats import Caveat
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.verdict.conclusion import check_with
 from splitbrain.scenarios.verdict.control import (
-    CONTROL_SEEDS,
     MARGIN,
     completed,
     repeat,
@@ -33,12 +32,19 @@ from splitbrain.scenarios.verdict.control import (
     seeds_from,
     without_control,
 )
-from splitbrain.scenarios.verdict.disconnections import describe_disconnection, remedy_for_topology
+from splitbrain.scenarios.verdict.disconnections import (
+    describe_bad_luck,
+    describe_disconnection,
+    remedy_for_topology,
+)
 from splitbrain.scenarios.verdict.experiment import Outcome
 from splitbrain.scenarios.verdict.simulator import Simulator
 from splitbrain.sim.faults.plan import serialize_plan
 from splitbrain.sim.units import format_duration
 
+SEEDS = 12
+"""A guarantee may fail by chance, as when a rumor dies early. If two classes are alike, one has all
+the failures of this many seeds each with a probability below one in ten million."""
 _BOUND = 8  # in multiples of the time that the run had left after its faults
 _check = partial(check_with, ())
 
@@ -84,6 +90,8 @@ def _examine(run: RunResult, unmet: Unmet, simulator: Simulator) -> Outcome:
     if is_bundled and disconnection:
         return Outcome(disconnection)
 
+    excuse = disconnection or describe_bad_luck(run, spec.id)
+    cause = excuse or remedy_for_topology(run, spec.id)
     # A run may end just after a fault, and a multiple of that moment would convict a slow subclass.
     bound_us = round_up(max(_BOUND * left_us, MINUTE), digits=2)
     # Whatever meets the bound then lasts for over a quarter of the time, and so would be seen.
@@ -108,16 +116,16 @@ def _examine(run: RunResult, unmet: Unmet, simulator: Simulator) -> Outcome:
         unbounded = simulator.run_variant(replace(longer, checks=(spec,)), run.seed, check=_check)
         if not unbounded.unmet:
             return _met_with(duration)
-        remedy = remedy_for_topology(run, spec.id)
-        return Outcome(f"a run of {duration} does not meet it either; {remedy}")
-    seeds = seeds_from(run.seed)
+        return Outcome(f"a run of {duration} does not meet it either; {cause}")
+    seeds = seeds_from(run.seed, SEEDS)
     control = run_control(longer, meets, seeds, margin=MARGIN)
     if control.answer == "cannot-run":
+        if excuse:  # a correct class may miss it too, so the other checks decide the verdict
+            return Outcome(f"a run of {duration} does not meet it either; {excuse}")
         undecided = without_control(f"a run of {duration} does not meet {unmet.name}")
         run.checks = [*run.checks, (unmet.name, undecided)]
         return Outcome("the bundled class cannot run this scenario")
     if control.answer == "fails":
-        cause = disconnection or remedy_for_topology(run, spec.id)
         return Outcome(f"the bundled class does not meet it reliably either; {cause}")
     # A guarantee that fails by chance may have spared the bundled class by chance.
     if repeat(longer, misses, seeds[1:]).answer != "passes":
@@ -127,7 +135,7 @@ def _examine(run: RunResult, unmet: Unmet, simulator: Simulator) -> Outcome:
     text = (
         f"{unmet.name} has no known time bound here, so the run was repeated for {duration} with "
         f"a bound of {format_duration(bound_us)}. The bundled class meets a quarter of that in "
-        f"{CONTROL_SEEDS} of {CONTROL_SEEDS} seeds, and this one misses it in all of them"
+        f"{SEEDS} of {SEEDS} seeds, and this one misses it in all of them"
     )
     return Outcome(text, replacement=result)
 

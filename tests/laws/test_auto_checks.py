@@ -1,7 +1,8 @@
-"""The law that no fault makes ``checks: auto`` convict a bundled protocol.
+"""The laws of ``checks: auto``, for bundled classes and for those written from scratch.
 
-It holds for a fault beyond a protocol's assumptions too, because ``auto`` must then leave out the
-guarantees that the fault breaks.
+No fault makes it convict a correct protocol. That holds for a fault beyond a protocol's assumptions
+too, because ``auto`` must then leave out the guarantees that the fault breaks. And two spellings of
+one fault get the same checks.
 """
 
 from dataclasses import replace
@@ -16,6 +17,7 @@ from splitbrain.sim.faults.syntax import FAULT_SYNTAX
 from tests.laws.convictions import conviction
 from tests.laws.entries import Breaches, entries, for_each_fault, variant, without
 from tests.laws.runs import BUSY_NODE, COMMIT, HEARTBEAT, RAFT, load
+from tests.laws.spellings import other_spellings
 
 _DURATIONS = ("duration", "positive_duration", "signed_duration")
 _BEYOND_BOUNDS = "60s"  # longer than the bounds that `auto` derives for these scenarios
@@ -35,6 +37,23 @@ GOSSIP = replace(
     other_parameters={"period": "600ms"},
 )
 AUTO_BASES = [with_auto_checks(base) for base in (COMMIT, GOSSIP, HEARTBEAT, RAFT)]
+
+
+def from_scratch(base, protocol, **fields):
+    """Return a base with a class of the same family that extends no bundled one."""
+    return replace(base, data={**base.data, "protocol": protocol, "checks": "auto"}, **fields)
+
+
+WATCHER = from_scratch(
+    with_auto_checks(HEARTBEAT),
+    "tests.scenarios.searches.scratch_protocols:Watcher",
+    class_names=("Beat", "Silence"),
+)
+REGISTER = from_scratch(
+    with_auto_checks(RAFT),
+    "tests.scenarios.searches.scratch_protocols:Register",
+    class_names=("Request", "Response"),
+)
 
 
 def severe_forms(keyword, entry):
@@ -69,6 +88,30 @@ def test_no_fault_makes_auto_convict_a_bundled_protocol(keyword):
                 if why := conviction(run):
                     name = f"{variant(keyword, entry)} convicts {base.data['protocol']}"
                     breaches.add(name, f"see `Affected`; {base.show(fault)}; {why}")
+    breaches.assert_only(())
+
+
+def chosen_checks(base, faults):
+    """Return the checks of ``auto`` with their options, or None if the faults are refused."""
+    scenario = load(base.with_faults(*faults))
+    return None if scenario is None else scenario.checks
+
+
+@pytest.mark.moderate
+@for_each_fault
+def test_spellings_of_one_fault_get_the_same_checks(keyword):
+    breaches = Breaches()
+    for base in (*AUTO_BASES, WATCHER, REGISTER):
+        protocol = base.data["protocol"]
+        # Each load of a class written from scratch runs pilots, and a store's are long.
+        for entry in entries(base, keyword)[: 1 if base is REGISTER else None]:
+            plain = chosen_checks(base, [entry])
+            for name, faults in other_spellings(base, keyword, entry, with_endings=True):
+                if chosen_checks(base, faults) not in (None, plain):
+                    breaches.add(
+                        f"{variant(keyword, entry)} differs for {protocol} if `{name}`",
+                        f"{plain}, but {chosen_checks(base, faults)} for {base.show(*faults)}",
+                    )
     breaches.assert_only(())
 
 

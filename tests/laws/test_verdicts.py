@@ -1,6 +1,5 @@
 """Laws on how a fault's effect and end decide the deadlines and the verdict."""
 
-from functools import cache
 from itertools import product
 
 import pytest
@@ -11,17 +10,15 @@ from splitbrain.scenarios.loader import parse_scenario_plan
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.faults.plan import serialize_plan
 from splitbrain.sim.faults.syntax import FAULT_SYNTAX
-from splitbrain.sim.faults.targets import KEYED_SHAPES
 from tests.laws.entries import (
     Breaches,
     entries,
     exceptions_of,
     for_each_fault,
-    main_argument,
     variant,
-    without,
 )
-from tests.laws.runs import BASES, BUSY_NODE, COMMIT, DEAD_NODE, HEARTBEAT, run
+from tests.laws.runs import BASES, BUSY_NODE, COMMIT, DEAD_NODE, run
+from tests.laws.spellings import endings_of, other_spellings
 
 _SHIFTS_DRAWS = "a message that is dropped on its way to a dead node draws no latency"
 IDLE_EXCEPTIONS = {
@@ -62,47 +59,6 @@ def test_a_fault_that_changes_no_event_changes_no_verdict(keyword):
     breaches.assert_only(exceptions_of(keyword, IDLE_EXCEPTIONS))
 
 
-def other_spellings(base, keyword, entry):
-    """Yield (name, faults) for other ways to write an entry. Some of them give other events."""
-    yield "optional", [{**entry, "optional": True}]
-    if "for" not in entry:
-        return
-    if keyword == "message":
-        yield "times", [{**entry, "times": 3}]
-        yield "times", [{**entry, "times": "all"}]
-    if entry not in entries(base, keyword):  # the other options do not affect the remaining ones
-        return
-    endless, end = without(entry, "for"), base.window(start=1.0)["at"]
-    yield "until", [{**endless, "until": end}]
-    yield "every", [{**entry, "every": entry["for"], "repeat": 1}]
-    if keyword == "partition":
-        for shape in KEYED_SHAPES:
-            yield "shape", [{**entry, keyword: {shape: BUSY_NODE}}]
-    for other in endings_of(keyword) if base is COMMIT else ():
-        ending = {"at": end, other: main_argument(other, BUSY_NODE)}
-        yield f"followed by {other}", [entry, ending]
-        yield f"ended by {other}", [endless, ending]
-        yield f"cut short by {other}", [{**entry, **base.window(length=3)}, ending]
-
-
-@cache
-def endings_of(keyword):
-    """Find the faults that end another, by trying each on nodes that never stop sending."""
-    end = HEARTBEAT.window(start=1.0)["at"]
-    endings = []
-    for entry, other in product(entries(HEARTBEAT, keyword)[:1], FAULT_SYNTAX):
-        if keyword == "message":
-            entry = {**entry, "times": "all"}  # or it ends by itself
-        ending = {"at": end, other: main_argument(other, BUSY_NODE)}
-        is_instant = not FAULT_SYNTAX[other].lasting or other == "restart"
-        endless = HEARTBEAT.run(without(entry, "for"), ending) if is_instant else None
-        if endless is None or endless.result.unused:
-            continue
-        if endless.behaviour == HEARTBEAT.run(entry, ending).behaviour:
-            endings.append(other)
-    return endings
-
-
 @pytest.mark.moderate
 def test_the_laws_find_which_faults_end_a_pause():
     assert endings_of("pause") == ["restart", "resume"]
@@ -124,7 +80,8 @@ def test_spellings_with_the_same_events_have_the_same_verdict(keyword):
     for base in BASES:
         for entry in entries(base, keyword, with_options=base is COMMIT):
             first_by_behaviour = {base.run().behaviour: None}  # the previous law covers that one
-            for name, faults in [("plain", [entry]), *other_spellings(base, keyword, entry)]:
+            others = other_spellings(base, keyword, entry, with_endings=base is COMMIT)
+            for name, faults in [("plain", [entry]), *others]:
                 current = base.run(*faults)
                 if current is None or current.result.unused:
                     continue

@@ -63,6 +63,8 @@ def test_report_is_as_committed_and_verbose_only_adds_to_it(name):
     if run.passed:
         result = run.to_json()
         omitted = [entry["guarantee"] for entry in result.get("not_checked", ())]
+        if "(no time bound)" in " ".join(report.split()):  # the verdict's line stands for these
+            omitted = [name for name in omitted if not name.startswith("the time bound of")]
         limits = [remark.reason for remark in remarks_on(run) if remark.kind is Kind.LIMIT]
         assert len(limits) >= len(omitted) + len(result.get("caveats", ()))
         assert [text for text in omitted + limits if text not in " ".join(report.split())] == []

@@ -2,7 +2,7 @@
 
 `short_scenario` mostly stays where time bounds can be derived. `deployed_scenario` puts the same
 scenario into an environment as users have them: clocks drift, not all nodes are linked, disks and
-nodes are slow, and some faults never end.
+nodes are slow, and some faults never end. `studied_scenario` also breaks an assumption.
 
 `python -m tests.scenarios.completion.generated FIRST LAST` runs the deployed scenarios with these
 numbers, which are their seeds too. It prints those that do not hold, counts the verdicts and the
@@ -92,6 +92,27 @@ def deployed_scenario(number):
         scenario["faults"].append(_slowdown(rng, protocol, n_nodes))
     if rng.random() < 0.2:
         scenario["faults"].append(_lasting_fault(rng, protocol, n_nodes))
+    return scenario
+
+
+def studied_scenario(number):
+    """Return `deployed_scenario` with a setting under which some guarantee is not owed."""
+    rng = Random(f"study {number}")
+    scenario = deployed_scenario(number)
+    protocol = scenario["protocol"]
+    scenario.pop("nemesis", None)
+    times = _times(rng, protocol, lasts=True)
+    settings = ["loss", "loss", "loss", "one-way"]
+    settings += {"gossip": ["k", "k"], "raft": ["crashes"]}.get(protocol, [])
+    match rng.choice(settings):
+        case "loss":
+            scenario["link"] = {**scenario.get("link", {}), "loss": rng.choice(["1%", "10%"])}
+        case "one-way":
+            scenario["faults"].append({**times, "partition": {"from": "n2", "to": "n3"}})
+        case "k":
+            scenario["parameters"] = {**scenario.get("parameters", {}), "k": rng.choice([2, 4])}
+        case "crashes":
+            scenario["faults"] += [{**times, "crash": {"random": 2}}, {**times, "crash": "n1"}]
     return scenario
 
 

@@ -174,8 +174,9 @@ def test_rumor_has_one_source_if_that_is_sure_to_survive(faults, sources):
 def test_delivery_is_not_demanded_if_the_first_running_node_may_lose_the_rumor(fault):
     call = {"at": "2s", "node": {"first": "running"}, "invoke": "Publish", "with": {"rumor": "a"}}
     faults = [random_crash(1), fault]
-    assert not sb.load({**GOSSIP, "faults": faults, "workload": [call]}).checks
-    assert sb.load({**GOSSIP, "faults": faults[:1], "workload": [call]}).checks
+    (risky,) = sb.load({**GOSSIP, "faults": faults, "workload": [call]}).checks
+    (safe,) = sb.load({**GOSSIP, "faults": faults[:1], "workload": [call]}).checks
+    assert risky.has_unknown_bound and not safe.has_unknown_bound
 
 
 @pytest.mark.slow

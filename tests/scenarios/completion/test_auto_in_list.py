@@ -111,7 +111,7 @@ def test_listed_check_is_never_left_out():
 
 
 def test_bound_that_is_left_out_is_reported_until_it_is_written():
-    raw = {"protocol": "2pc", "link": {"loss": "5%"}}
+    raw = {"protocol": "2pc", "faults": [{"at": "1s", "partition": "halves"}]}
     omitted = with_checks(raw, "auto", "atomic-commit").completion.omitted
     assert "the time bound of atomic-commit" in dict(omitted)
     omitted = with_checks(raw, "auto", {"atomic-commit": {"bound": "9s"}}).completion.omitted

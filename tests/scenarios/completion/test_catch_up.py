@@ -67,7 +67,7 @@ def test_follower_that_never_catches_up_violates_auto(bug, parameters):
 @pytest.mark.parametrize(
     "sections",
     [
-        {"link": {"loss": "1%"}},
+        {"link": {"loss": "1%"}, "release": "1.1"},
         {"release": "0.9"},
         {
             "nodes": 5,
@@ -141,7 +141,7 @@ def test_server_must_catch_up_while_the_configuration_has_it(protocol, voters, c
     ("sections", "remedy"),
     [
         ({"parameters": {"fast_backup": False}}, "fast_backup: true"),
-        ({"parameters": SNAPSHOTS, "traffic": {"machine": "bank"}}, "snapshot_every: 0"),
+        ({"parameters": SNAPSHOTS, "traffic": {"machine": "bank"}}, "with a `bound`"),
     ],
 )
 def test_no_bound_is_derived_for_a_repair_of_unknown_length(sections, remedy):

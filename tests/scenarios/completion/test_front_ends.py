@@ -51,7 +51,8 @@ def test_report_shows_what_was_assumed_and_what_is_not_checked(command, words):
     name, *options = words
     result = command(name, "lossy.yaml", *options)
     assert result.exit_code == 0, result.output
-    assert "not checked: eventually-perfect, because messages are lost" in result.stdout
+    assert "not checked: eventually-perfect, " in result.stdout
+    assert "because messages are lost" in " ".join(result.stdout.split())
     if options == ["--no-trace"]:  # one run has these in its heading and its verdict
         assert "(5 nodes" in result.stdout and "strong-completeness (bound " in result.stdout
     elif name == "run" and "--verbose" not in options:

@@ -20,6 +20,7 @@ from tests.scenarios.completion.generated import deployed_scenario
 
 pytestmark = [pytest.mark.moderate, pytest.mark.filterwarnings("ignore::UserWarning")]
 
+WITH_BOUND = "the check, listed with a bound"
 AS_PRINTED = "the last setting that the reason quotes"
 
 
@@ -70,7 +71,6 @@ def detectors(**options):
     return {"parameters": {"detectors": options}}
 
 
-NO_FAULTS = {"faults": []}
 WITH_FOR = {"faults.0.for": "1s"}
 PUBLISH = {"at": "1s", "node": "n1", "invoke": "Publish", "with": {"rumor": "news"}}
 WRITE = {"at": "1s", "node": "n1", "invoke": "Transact", "with": {"write": {"n2/x": 1}}}
@@ -79,14 +79,16 @@ PUT = {"at": "1s", "node": "leader", "invoke": "Put", "with": {"key": "x", "valu
 TRANSFER = {"at": "1s", "node": "leader", "invoke": "TransferLeadership", "with": {"to": "n2"}}
 OUTAGE = {"at": "5s", "for": "30s", "crash": "n2"}
 PINNED = {"traffic": {"clients": 5, "think": "100ms", "pinned": True}}
+WATCHER = "tests.scenarios.searches.scratch_protocols:Watcher"
+REGISTER = "tests.scenarios.searches.scratch_protocols:Register"
 CASES = {
-    Reason.TWIN: raft(fault(twin="n1", talks_to="n2"), NO_FAULTS, "linearizable"),
-    Reason.LOST_DATA: raft(fault(disk="n1", fault="wipe"), NO_FAULTS, "linearizable"),
+    Reason.TWIN: raft(fault(twin="n1", talks_to="n2"), AS_PRINTED, "linearizable"),
+    Reason.LOST_DATA: raft(fault(disk="n1", fault="wipe"), AS_PRINTED, "linearizable"),
     Reason.CORRUPTION: raft(
-        {"link": {"corrupt": "1%", "corrupt_mode": "deliver"}}, AS_PRINTED, "linearizable", "link"
+        {"link": {"corrupt": "1%", "corrupt_mode": "deliver"}}, AS_PRINTED, "linearizable"
     ),
     Reason.BYZANTINE_NEMESIS: raft(
-        {"nemesis": {"kinds": ["crash", "twin"]}}, {"nemesis.kinds": ["crash"]}, "linearizable"
+        {"nemesis": {"kinds": ["crash", "twin"]}}, AS_PRINTED, "linearizable"
     ),
     Reason.ENDLESS: detector(fault(partition=[["n1", "n2"]]), WITH_FOR),
     Reason.UNCERTAIN_END: detector(
@@ -98,22 +100,24 @@ CASES = {
     Reason.PINNED: raft({**PINNED, **fault(partition={"isolate": "n1"})}, WITH_FOR),
     Reason.LINK_LOSS: detector({"link": {"loss": "5%"}, "faults": [OUTAGE]}, AS_PRINTED),
     Reason.LASTING_LOSS: detector(fault(link="all", loss="50%"), WITH_FOR),
-    Reason.LOSSY_LINK_KEY: detector({"link": {"corrupt": "1%"}}, {"link": {}}),
-    Reason.KEY: gossip({"service": "1ms"}, {"service": None}),
-    Reason.PARAMETER: gossip({"parameters": {"connection_limit": 1}}, {"parameters": {}}),
-    Reason.LINK_KEY: gossip({"link": {"bandwidth": "1Mbps"}}, {"link": {}}),
+    Reason.CORRUPTING_LINK: detector(
+        {"link": {"corrupt": "1%"}}, {"link": {}, **fault(link="all", corrupt="50%", until="5s")}
+    ),
+    Reason.KEY: gossip({"service": "1ms"}, WITH_BOUND),
+    Reason.PARAMETER: gossip({"parameters": {"connection_limit": 1}}, WITH_BOUND),
+    Reason.LINK_KEY: gossip({"link": {"bandwidth": "1Mbps"}}, WITH_BOUND),
     Reason.NEMESIS: detector({"nemesis": {"kinds": ["crash"]}}, AS_PRINTED),
     Reason.NEMESIS_STOPS: detector(
         {"nemesis": "auto", "assumptions": {"crashes": "stop"}}, {"assumptions": None}
     ),
     Reason.NEMESIS_CLOCKS: detector(
-        {"nemesis": "auto", "assumptions": {"max_clock_skew": "1s"}}, AS_PRINTED
+        {"nemesis": "auto", "assumptions": {"max_clock_skew": "1s"}}, WITH_BOUND
     ),
     Reason.SLOWDOWN: gossip(fault(slow="n1", factor=9), WITH_FOR),
-    Reason.FAULT: detector(fault(clock_step="n1", by="5s"), NO_FAULTS),
+    Reason.FAULT: detector(fault(clock_step="n1", by="5s"), WITH_BOUND, "eventual-strong-accuracy"),
     Reason.DRIFT: gossip({"clocks": {"n1": {"ppm": 300_000}}}, {"clocks.n1.ppm": 100_000}),
-    Reason.OFFSET: raft({"clocks": {"n1": {"offset": "1s", "ppm": 9}}}, {"clocks.n1": {"ppm": 9}}),
-    Reason.TOPOLOGY: gossip({"nodes": 5, "topology": "ring"}, {"topology": None}),
+    Reason.OFFSET: raft({"clocks": {"n1": {"offset": "1s", "ppm": 9}}}, WITH_BOUND),
+    Reason.TOPOLOGY: gossip({"nodes": 5, "topology": "ring"}, WITH_BOUND),
     Reason.HEAVY_TAIL: gossip(
         {"link": {"latency": {"pareto": {"scale": "1ms", "alpha": 2}}}},
         {"link.latency.pareto.cap": "50ms"},
@@ -123,10 +127,13 @@ CASES = {
         detectors(fixed={"timeout": "1s"}), {"parameters.detectors.fixed.timeout": "2s"}
     ),
     Reason.UNSYNCHRONIZED: detector(
-        {**detectors(**{"nfd-s": {}}), "clocks": {"n1": {"offset": "7s"}}}, {"clocks": None}
+        {**detectors(**{"nfd-s": {}}), "clocks": {"n1": {"offset": "7s"}}},
+        {"parameters.detectors.nfd-s.delta": "9s"},
     ),
     Reason.ACCUMULATED_DRIFT: detector(
-        {**detectors(**{"nfd-s": {}}), "clocks": {"n1": {"ppm": 50}}}, {"clocks": None}
+        {**detectors(**{"nfd-s": {}}), "clocks": {"n1": {"ppm": 50}}},
+        WITH_BOUND,
+        "eventual-strong-accuracy",
     ),
     Reason.LONG_TIMEOUT: detector(
         detectors(fixed={"timeout": "9h"}), {"parameters.detectors.fixed.timeout": "9s"}
@@ -143,7 +150,7 @@ CASES = {
     ),
     Reason.HIDDEN_OUTAGE: detector(
         {"faults": [OUTAGE, {"at": "40s", "for": "30s", "pause": "n3"}]},
-        {"faults": [OUTAGE]},
+        {"faults.0.for": "40s", "faults.1.at": "50s"},
         "timely-detection",
     ),
     Reason.SHORT_OUTAGE: detector(
@@ -151,8 +158,10 @@ CASES = {
         fault(crash="n2"),
         "strong-completeness",
     ),
+    Reason.NO_CRASH: Case(WATCHER, {}, "strong-completeness", fault(crash="n2")),
+    Reason.STAYS_DOWN: Case(REGISTER, fault(crash="n2"), "progress", WITH_FOR),
     Reason.TOTAL_LOSS: gossip({"link": {"loss": "95%"}}, {"link.loss": "89%"}),
-    Reason.DIES_OUT: gossip({"parameters": {"k": 2}}, AS_PRINTED),
+    Reason.DIES_OUT: gossip({"parameters": {"k": 4}}, WITH_BOUND),
     Reason.LOST_SOURCE: gossip(
         {"workload": [PUBLISH], "faults": [{"at": "1100ms", "crash": "n1"}]},
         {"workload.0.node": "n2"},
@@ -168,18 +177,17 @@ CASES = {
         "linearizable",
     ),
     Reason.NO_MAJORITY: raft(fault(crash=["n1", "n2"]), WITH_FOR),
-    Reason.WORKLOAD: raft({"workload": [TRANSFER]}, {"workload": None}),
+    Reason.WORKLOAD: raft({"workload": [TRANSFER]}, WITH_BOUND),
     Reason.ELECTIONS: raft({"link": {"latency": "40ms"}}, AS_PRINTED, under="parameters"),
     Reason.BACKTRACKING: raft(
         {"parameters": {"fast_backup": False}}, AS_PRINTED, "replicated-log", "parameters"
     ),
     Reason.SNAPSHOT: raft(
         {"parameters": {"snapshot_every": 5}, "traffic": {"clients": 1, "machine": "counter"}},
-        AS_PRINTED,
+        WITH_BOUND,
         "replicated-log",
-        "parameters",
     ),
-    Reason.BATCHES: progress({"parameters": {"batch": "20ms"}}, {"parameters": {}}),
+    Reason.BATCHES: progress({"parameters": {"batch": "20ms"}}, WITH_BOUND),
     Reason.SESSIONS: progress({"parameters": {"session_lifetime": "1s"}}, AS_PRINTED)._replace(
         under="parameters"
     ),
@@ -196,7 +204,10 @@ CASES = {
 
 
 def is_instance(text, reason):
-    parts = Formatter().parse(f"{reason.value.reason}; {reason.value.advice}")
+    """Return whether a text gives a reason, perhaps among others, and then its advice."""
+    # The offer to list the checks goes on with their names.
+    advice = reason.value.advice.replace("list the check beside `auto`", "{names}")
+    parts = Formatter().parse(f"{reason.value.reason}{{others}}; {{others}}{advice}")
     pattern = "".join(re.escape(fixed) + (".*" if name else "") for fixed, name, _, _ in parts)
     return bool(re.search(pattern, text))
 
@@ -220,13 +231,70 @@ def test_remedy_makes_the_check_run_with_its_bound(reason):
     data = {"protocol": case.protocol, "nodes": 3, "checks": "auto", **case.sections}
     text, *_ = [text for text in printed_reasons(data) if is_instance(text, reason)]
     remedy = printed_setting(text, case.under) if case.remedy == AS_PRINTED else case.remedy
+    if case.remedy == WITH_BOUND:
+        assert "with a `bound`" in text
+        remedy = {"checks": ["auto", {case.check: {"bound": "5s"}}]}
     overrides = {path.replace(".", "__"): value for path, value in remedy.items()}
     result = sb.run(data, 1, trace=False, **overrides)
     assert dict(result.checks)[case.check] == "ok"
     assert not any(
         spec.has_unknown_bound for spec in result.scenario.checks if spec.id == case.check
     )
-    assert not any(is_instance(why, reason) for _, why in result.scenario.completion.omitted)
+    still_omitted = [
+        name for name, why in result.scenario.completion.omitted if is_instance(why, reason)
+    ]
+    assert not any(name.endswith(case.check) for name in still_omitted)
+
+
+@pytest.mark.parametrize("reason", Reason, ids=lambda reason: reason.name)
+def test_no_remedy_only_deletes_a_setting(reason):
+    assert "null" not in reason.value.remedy.values()
+    assert not re.search(r"\b(remove|without)\b", reason.value.advice)
+
+
+@pytest.mark.parametrize("protocol", ["raft", "examples.textbook.raft:Server"])
+def test_checks_that_are_offered_show_what_a_wiped_disk_has_lost(protocol):
+    wipe = {"at": "2s", "disk": "all", "fault": "wipe"}
+    faults = [wipe, {"at": "2s", "for": "300ms", "crash": "all"}]
+    unchecked = run(protocol, faults=faults)
+    assert unchecked.verdict == "unknown" and not unchecked.scenario.checks
+    why = dict(unchecked.scenario.completion.omitted)["linearizable"]
+    listed = run(protocol, faults=faults, **printed_setting(why, ""))
+    assert dict(listed.checks)["linearizable"] == "violated"
+    assert "linearizable" not in dict(listed.scenario.completion.omitted)
+
+
+def test_every_obstacle_to_accuracy_is_named_with_its_remedy():
+    sections = {
+        "link": {"latency": "1ms..400ms", "loss": "2%"},
+        "parameters": {"timeout": "1500ms"},
+    }
+    sections["faults"] = [{"at": "4s", "crash": "n2"}, {"at": "1s", "link": "n1", "loss": "9%"}]
+    result = run("heartbeat", **sections)
+    assert "try:" not in str(result)
+    why = dict(result.scenario.completion.omitted)["eventually-perfect"]
+    for advice in ("at 1s a length", "`loss_until: 4s`", "exceed 1.8s with a larger `timeout`"):
+        assert advice in why
+    sections["faults"][1]["for"] = "2s"
+    sections |= {"loss_until": "4s", "parameters": {"timeout": "1801ms"}}
+    assert dict(run("heartbeat", **sections).checks)["eventually-perfect"] == "ok"
+
+
+def test_rare_loss_that_ends_is_not_taken_for_one_long_silence():
+    def bound_us(**sections):
+        data = {"protocol": "phi-accrual", "checks": "auto", **sections}
+        return sb.load(data).checks[0].parameters["bound_us"]
+
+    lossy = fault(link="all", loss="2%", until="80s")
+    assert 5 * bound_us(**lossy) < bound_us(**fault(partition="halves", until="80s"))
+    assert 5 * bound_us(**lossy) < bound_us(**lossy, release="1.2")
+
+
+def test_loss_in_a_topology_is_over_at_loss_until():
+    sections = {"nodes": 2, "topology": {"edges": [["n1", "n2"]], "link": {"loss": "20%"}}}
+    why = dict(run("heartbeat", **sections).scenario.completion.omitted)["eventually-perfect"]
+    ended = run("heartbeat", **sections, **printed_setting(why, ""))
+    assert dict(ended.checks)["eventually-perfect"] == "ok"
 
 
 @pytest.mark.parametrize(
@@ -333,8 +401,7 @@ def test_all_obstacles_to_a_bound_are_named_together(protocol):
     data = {"protocol": protocol, "checks": "auto", "disk": {"sync": "8ms"}}
     data |= fault(disk="n2", fault="slow", delay="400ms")
     (text,) = set(printed_reasons(data))
-    assert is_instance(text, Reason.KEY)
-    assert is_instance(text, Reason.SLOWDOWN)
+    assert is_instance(text, Reason.KEY) and "after the disk fault at 1s" in text
     del data["disk"]
     data["faults"][0]["for"] = "1s"
     assert printed_reasons(data) == []

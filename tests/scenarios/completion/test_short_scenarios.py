@@ -157,7 +157,7 @@ def test_auto_is_never_implied(protocol):
 
 def test_advice_says_if_auto_would_check_nothing():
     faults = [{"at": "1s", "partition": "halves"}]
-    line, remark = advice_for(sb.run({"protocol": "gossip", "faults": faults}, trace=False))
+    line, remark = advice_for(sb.run({"protocol": "heartbeat", "faults": faults}, trace=False))
     assert line == "checks: auto" and "never ends" in remark
 
 
@@ -217,8 +217,13 @@ ELECTION_SAFETY = ["replicated-log", "linearizable", "recovers"]
 @pytest.mark.parametrize(
     ("protocol", "sections", "kept", "reason"),
     [
-        ("heartbeat", {"link": {"loss": "30%"}, "faults": CRASH}, ["strong-completeness"], "lost"),
-        ("heartbeat", {"link": {"loss": "30%"}}, [], "crashes for good"),
+        (
+            "heartbeat",
+            {"link": {"loss": "30%"}, "faults": CRASH},
+            ["strong-completeness", "timely-detection"],
+            "lost",
+        ),
+        ("heartbeat", {"link": {"loss": "30%"}}, ["timely-detection"], "crashes for good"),
         ("heartbeat", {"link": {"latency": "1ms..3s"}}, [], "too short"),
         ("heartbeat", {"link": {"latency": {"pareto": {"scale": "1ms", "alpha": 2}}}}, [], "limit"),
         (
@@ -228,15 +233,21 @@ ELECTION_SAFETY = ["replicated-log", "linearizable", "recovers"]
             "initial_grace",
         ),
         ("phi-accrual", {"faults": [{"at": "1s", "partition": "halves"}]}, [], "never ends"),
-        ("gossip", {"parameters": {"k": 2}}, [], "die out"),
+        ("gossip", {"parameters": {"k": 2}}, ["delivered-to-all"], "die out"),
         ("gossip", {"topology": "ring"}, ["delivered-to-all"], "topology"),
         (
             "gossip",
             {"workload": [PUBLISH], "faults": [{"at": "1100ms", "crash": "n1"}]},
-            [],
+            ["delivered-to-all"],
             "source",
         ),
-        ("raft", {"faults": [{"at": "1s", "crash": {"random": 3}}]}, ELECTION_SAFETY, "majority"),
+        ("raft", {"faults": [{"at": "1s", "crash": {"random": 3}}]}, WITH_LEADER, "majority"),
+        (
+            "raft",
+            {"faults": [{"at": "1s", "crash": ["n1", "n2", "n3"]}]},
+            ELECTION_SAFETY,
+            "majority",
+        ),
         ("raft", {"link": {"latency": "100ms"}}, WITH_LEADER, "so short"),
         ("raft", {"duration": "6s", "faults": CRASH}, ELECTION_SAFETY, "duration: 7.6s"),
         ("raft", {"faults": [{"at": "1s", "disk": "n1", "fault": "wipe"}]}, [], "durable"),
@@ -263,7 +274,8 @@ def test_auto_leaves_out_what_the_scenario_cannot_demand(protocol, sections, kep
 
 
 def test_run_with_nothing_left_to_check_is_inconclusive():
-    run = sb.run({"protocol": "gossip", "parameters": {"k": 1}, "checks": "auto"}, trace=False)
+    twin = {"at": "1s", "twin": "n1", "talks_to": "n2"}
+    run = sb.run({"protocol": "gossip", "faults": [twin], "checks": "auto"}, trace=False)
     assert run.verdict.verdict == "unknown" and not advice_for(run)
     assert [entry["guarantee"] for entry in run.to_json()["not_checked"]] == ["delivered-to-all"]
 

@@ -8,6 +8,8 @@ from splitbrain.protocols.detectors.heartbeat import Expire, PushHeartbeat
 from splitbrain.protocols.detectors.observations import Trust
 from splitbrain.protocols.dissemination.rumor import RumorMongering
 from splitbrain.scenarios.timing_warnings import timing_warnings
+from splitbrain.scenarios.verdict import unmet_guarantees
+from splitbrain.scenarios.verdict.control import Finding
 from splitbrain.testing import check as check_example
 from tests.verdicts.experiment_cases import SelfishRumor
 
@@ -17,6 +19,7 @@ CRASH = {"at": "5s", "crash": "n2"}
 OUTAGE = {**CRASH, "for": "10s"}
 PARTITION = {"at": "2s", "for": "6s", "partition": {"isolate": "n2"}}
 SERVICE = {"service": "100us"}  # no bound is derived with this key
+LOSS = {"link": {"loss": "2%"}}
 RING = {"nodes": 7, "topology": "ring"}
 
 
@@ -246,16 +249,97 @@ def test_guarantee_that_is_not_seen_is_left_out_of_a_run_with_other_checks():
 @pytest.mark.parametrize(
     ("protocol", "sections"),
     [
-        ("gossip", {"parameters": {"k": 2}}),
-        ("gossip", {"faults": [{"at": "1s", "partition": "halves"}]}),
-        ("heartbeat", {"link": {"loss": "5%"}, "faults": [PARTITION]}),
-        ("raft", {"link": {"loss": "5%"}}),
-        ("raft", {"faults": [{"at": "1s", "crash": {"random": 3}}]}),
+        ("gossip", {"parameters": {"k": 2}, "nemesis": "auto"}),
+        ("gossip", {"faults": [{"at": "1s", "twin": "n1", "talks_to": "n2"}]}),
+        ("heartbeat", {"faults": [{"at": "1s", "partition": "halves"}]}),
+        ("2pc", {"faults": [{"at": "1s", "pause": "n2"}]}),
+        ("raft", {"link": {"loss": "5%"}, "nemesis": "auto"}),
+        ("raft", {"faults": [{"at": "1s", "crash": ["n1", "n2", "n3"]}]}),
     ],
 )
 def test_guarantee_that_the_environment_rules_out_stays_left_out(protocol, sections):
     scenario = sb.load({"protocol": protocol, "checks": "auto", **SERVICE, **sections})
     assert not any(spec.has_unknown_bound for spec in scenario.checks)
+
+
+@pytest.mark.parametrize(
+    ("protocol", "sections", "check"),
+    [
+        ("gossip", {"parameters": {"k": 6}}, "delivered-to-all"),
+        (
+            "gossip",
+            {"faults": [{"at": "1s", "partition": {"from": "n3", "to": "n2"}}]},
+            "delivered-to-all",
+        ),
+        ("heartbeat", {**LOSS, "faults": [PARTITION]}, "timely-detection"),
+        ("heartbeat", {**LOSS, **SERVICE, "faults": [PARTITION]}, "timely-detection"),
+        ("2pc", LOSS, "atomic-commit"),
+        ("raft", LOSS, "eventual-leader"),
+        (
+            "raft",
+            {"faults": [{"at": "1s", "slow": "n1", "factor": 2}, {"at": "2s", "crash": "leader"}]},
+            "eventual-leader",
+        ),
+    ],
+)
+def test_guarantee_that_is_not_owed_holds_if_it_is_seen(protocol, sections, check):
+    result = run(protocol, **sections)
+    assert dict(result.checks)[check] == "ok" and not result.unmet
+    assert check in unknown_bounds(result)
+    assert f"the time bound of {check}" in dict(result.scenario.completion.omitted)
+    assert "the time bound of" not in str(result)
+
+
+@pytest.mark.parametrize("faults", [[PARTITION], [PARTITION, {"at": "9s", "crash": "n3"}]])
+def test_false_suspicion_must_end_under_loss(faults):
+    assert run(NeverForgives, faults=faults, **LOSS).verdict.rule == "trust-time"
+
+
+def test_detector_that_suspects_nobody_does_not_pass_a_short_outage_under_loss():
+    faults = [{**CRASH, "for": "4s"}]
+    assert run("heartbeat", faults=faults, **LOSS).passed
+    assert run(TrustsEveryone, faults=faults, **LOSS).verdict == "unknown"
+
+
+def test_campaign_under_loss_needs_no_crash_that_lasts():
+    data = {"protocol": "heartbeat", "checks": "auto", "faults": [{**CRASH, "for": "4s"}], **LOSS}
+    assert sb.campaign(data, 2, workers=1).passed
+
+
+def test_listed_timely_detection_still_gets_a_derived_bound_under_loss():
+    data = {"protocol": "heartbeat", "checks": ["auto", "timely-detection"], "faults": [CRASH]}
+    assert sb.load({**data, **LOSS}).checks[-1].parameters["bound_us"] > 0
+
+
+def test_rumor_that_dies_out_is_explained_by_its_k():
+    runs = (run("gossip", seed, nodes=9, parameters={"k": 1, "mode": "push"}) for seed in range(9))
+    missed = next(result for result in runs if not result.passed)
+    assert missed.verdict == "unknown" and "with `k: 1`, a rumor may die out" in missed.verdict.why
+
+
+def test_five_unlucky_seeds_in_a_row_convict_no_subclass():
+    for seed in range(105, 110):
+        result = run(UnluckyRumor, seed, parameters={"phase": "random"}, **SERVICE)
+        assert result.verdict == "unknown" and "some seeds meet it" in result.verdict.why
+
+
+def test_control_that_cannot_run_costs_no_pass_where_the_guarantee_is_not_owed(monkeypatch):
+    monkeypatch.setattr(unmet_guarantees, "run_control", lambda *_, **__: Finding("cannot-run"))
+    sections = {"traffic": {"clients": 1, "think": "1s"}}
+    sections["checks"] = ["replicated-log", {"eventual-leader": {"bound": "unknown"}}]
+    assert run(SilentLeader, duration="6s", **sections).verdict == "unknown"
+    lossy = run(SilentLeader, duration="6s", **sections, **LOSS)
+    assert lossy.passed and "messages are lost until the end" in lossy.caveats[-1].text
+
+
+def test_catch_up_is_seen_under_a_leader_that_took_over_late():
+    transfer = {"node": "leader", "invoke": "TransferLeadership"}
+    workload = [
+        {**transfer, "at": at, "with": {"to": to}} for at, to in (("3s", "n1"), ("4s", "n2"))
+    ]
+    result = run("raft", workload=workload, duration="8s")
+    counts = {rule.id: count for rule, count in dict(result.checks)["replicated-log"].evaluated}
+    assert counts["followers-catch-up"] >= 2 and "could not test" not in str(result)
 
 
 def test_listed_bound_replaces_the_unknown_one():

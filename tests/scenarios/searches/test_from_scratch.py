@@ -259,7 +259,42 @@ def test_auto_file_with_a_lasting_fault_needs_working_commands(cls):
 def test_auto_file_demands_no_accuracy_under_a_loss_that_lasts():
     faults = [{"at": "1s", "link": "all", "loss": "30%"}, {"at": "2s", "crash": "n3"}]
     scenario = sb.load({"protocol": own.Unforgiving, "faults": faults, "checks": "auto"})
-    assert check_ids(scenario) == ["strong-completeness"]
+    assert check_ids(scenario) == ["strong-completeness", "timely-detection"]
+
+
+@pytest.mark.parametrize("sections", [{}, {"link": {"loss": "2%"}}])
+@pytest.mark.slow
+def test_auto_file_convicts_a_detector_that_never_trusts_a_recovered_node(sections):
+    faults = [
+        {"at": "2s", "crash": "n1"},
+        {"at": "5s", "recover": "n1"},
+        {"at": "6s", "crash": "n2"},
+    ]
+    data = {"faults": faults, "checks": "auto", **sections}
+    assert sb.run({**data, "protocol": own.Watcher}, trace=False).passed
+    assert sb.run({**data, "protocol": own.Unforgiving}, trace=False).verdict == "violated"
+
+
+@pytest.mark.parametrize("cls", [own.Watcher, own.Flood])
+@pytest.mark.slow
+def test_heavy_loss_convicts_no_correct_class_of_an_auto_file(cls):
+    data = {"protocol": cls, "link": {"loss": "88%"}, "checks": "auto"}
+    assert all(sb.run(data, seed, trace=False).verdict != "violated" for seed in range(3))
+
+
+@pytest.mark.slow
+def test_restored_check_lengthens_the_default_duration_only_from_1_3_on():
+    faults = [{"at": "1s", "pause": "n2"}, {"at": "2s", "resume": "n2"}]
+    data = {"protocol": own.Register, "faults": faults, "checks": "auto"}
+    former, current = sb.load({**data, "release": "1.2"}), sb.load(data)
+    assert former.checks == current.checks
+    assert current.duration_us - former.duration_us == current.checks[-1].parameters["bound_us"]
+
+
+@pytest.mark.slow
+def test_auto_file_leaves_out_what_its_nemesis_destroys():
+    nemesis = {"kinds": ["crash", "twin"]}
+    assert not sb.load({"protocol": own.Register, "nemesis": nemesis, "checks": "auto"}).checks
 
 
 def test_error_in_an_auto_file_names_its_key():

@@ -1,0 +1,117 @@
+"""Adapts the checks of a family's search to the faults that a file lists.
+
+The rules are those of a bundled protocol, in `splitbrain.scenarios.completion.exclusions`. But we
+cannot derive a bound for a class written from scratch, so a check keeps the search's generous one.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any
+
+from splitbrain.scenarios.auto.needs import Needs
+from splitbrain.scenarios.checks.parse import parse_checks
+from splitbrain.scenarios.completion.conditions import Conditions, conditions_of, planned_end_us
+from splitbrain.scenarios.completion.exclusions import (
+    can_be_seen,
+    why_ruled_out,
+    with_offer_to_list,
+)
+from splitbrain.scenarios.completion.reasons import Reason, as_detail
+from splitbrain.scenarios.model import UNKNOWN_BOUND, Omission, Scenario, split_entry
+from splitbrain.scenarios.reading.setting_paths import Raw
+from splitbrain.scenarios.releases import CURRENT
+from splitbrain.scenarios.runs.fault_entries import name_fault
+from splitbrain.scenarios.runs.fitting_record import FITTED, parse_fitting
+from splitbrain.sim.faults.faults import Crash
+from splitbrain.sim.units import parse_duration
+
+_ACCURACY = "eventual-strong-accuracy"
+_TIMELY = "timely-detection"
+_COMPLETENESS = "strong-completeness"
+# A search's bounds last for 30 attempts, which at this loss all fail about once in a million times.
+_MAX_LOSS = 0.4
+
+
+def checks_under_faults(
+    data: Raw, draft: Scenario, *, may_crash: bool
+) -> tuple[list[Any], list[Omission]]:
+    """Return the checks in a search's data that the faults of ``draft`` allow, and the others."""
+    has_time_for_mistakes = draft.release.unifies_auto_checks
+    draft = replace(draft, release=CURRENT)  # a release restores events, but no wrong verdict
+    conditions = conditions_of(draft)
+    checks = []
+    omitted = []
+    for entry in data["checks"]:
+        name, options = split_entry(entry)
+        why = why_ruled_out(name, draft, conditions) or _why_unfair(name, draft, conditions)
+        if name == _COMPLETENESS and not (why or may_crash or conditions.max_down):
+            why = Reason.NO_CRASH()
+        if not why or (name == "progress" and _has_unserved_command(data)):
+            checks.append(entry)
+        elif can_be_seen(name, draft, conditions):
+            checks.append({name: {**options, "bound": UNKNOWN_BOUND}})
+            omitted.append(Omission(f"the time bound of {name}", as_detail(why)))
+        elif name == "atomic-commit" and not conditions.byzantine:  # it is safe without a bound
+            checks.append({name: {key: one for key, one in options.items() if key != "bound"}})
+            omitted.append(Omission(f"the time bound of {name}", why))
+        else:
+            omitted.append(Omission(name, why))
+    lacks_accuracy = _ACCURACY in dict(omitted) and bool(conditions.lossy)
+    if lacks_accuracy and has_time_for_mistakes and can_be_seen(_TIMELY, draft, conditions):
+        checks.append({_TIMELY: _limits_of_mistakes(data, conditions)})
+    return checks, with_offer_to_list(omitted, conditions)
+
+
+def _limits_of_mistakes(data: Raw, conditions: Conditions) -> dict[str, str]:
+    """Under loss no timeout stays accurate, so demand only that each false suspicion ends."""
+    options = dict(map(split_entry, data["checks"]))
+    longest = options[_ACCURACY]["bound"]
+    is_slow = 2 * conditions.network.slowest_us > parse_duration(longest)
+    if is_slow or conditions.unmodelled_for_detector or conditions.network.loss > _MAX_LOSS:
+        return {"bound": UNKNOWN_BOUND}
+    return {"bound": options[_COMPLETENESS]["bound"], "max_mistake": longest}
+
+
+def _why_unfair(check: str, draft: Scenario, conditions: Conditions) -> str:
+    """Say why a lasting fault that a bundled class's bound would allow for may be too much here."""
+    if check in ("atomic-commit", "delivered-to-all") and conditions.network.loss > _MAX_LOSS:
+        return conditions.lossy
+    if check not in ("progress", _ACCURACY):
+        return ""
+    for fault in draft.faults:
+        if fault.is_background and planned_end_us(fault, draft) is None:
+            return Reason.SLOWDOWN(fault=name_fault(fault))
+    # Only `recovers` demands service then, so that a store can relax that demand in one place.
+    return Reason.STAYS_DOWN() if check == "progress" and conditions.max_down else ""
+
+
+def _has_unserved_command(data: Raw) -> bool:
+    """Return whether the pilot found a command that never succeeds. Only ``progress`` sees that."""
+    return bool(parse_fitting(data[FITTED]).unserved)
+
+
+def time_for_checks(data: Raw, draft: Scenario) -> int:
+    """Return for how long after the faults the checks' deadlines last, in microseconds."""
+    if not draft.release.unifies_auto_checks:
+        return Needs.of(parse_checks(_checks_of_1_2(data, draft))).bound_us
+    checks, _ = checks_under_faults(data, draft, may_crash=draft.nemesis is not None)
+    specs = parse_checks(checks)
+    # A check without a bound needs as much time as with one.
+    unbounded = [spec.id for spec in specs if spec.has_unknown_bound]
+    guesses = [spec for spec in parse_checks(data["checks"]) if spec.id in unbounded]
+    mistake_us = max((spec.parameters.get("max_mistake_us", 0) for spec in specs), default=0)
+    return Needs.of([*specs, *guesses]).bound_us + mistake_us
+
+
+def _checks_of_1_2(data: Raw, draft: Scenario) -> list[Any]:
+    """Return the checks that 1.2 made room for. It took a fault without ``until`` to last."""
+    lasting = [fault for fault in draft.faults if fault.until_us is None]
+    crashes = [fault for fault in lasting if isinstance(fault, Crash)]
+    is_lossy = draft.has_lossy_links and draft.link_losses_end_us is None
+    is_left_out = {
+        _COMPLETENESS: draft.nemesis is None and not crashes,
+        _ACCURACY: is_lossy or lasting != crashes,
+        "progress": (is_lossy or bool(lasting)) and not _has_unserved_command(data),
+    }
+    return [entry for entry in data["checks"] if not is_left_out.get(split_entry(entry)[0])]
