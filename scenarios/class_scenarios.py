@@ -5,7 +5,8 @@ Suppose that ``changes.py`` defines ``Announces``, a subclass of the bundled Raf
 
     splitbrain fuzz fuzz-raft --set protocol=changes:Announces
 
-A process class written from scratch stands for the search of its family, such as ``fuzz-store``.
+A process class written from scratch stands for the search of its family, such as ``fuzz-store``,
+or else for the general search, ``fuzz-any``.
 For anything else, such as an estimator or a state machine, the error shows a command that tests it.
 """
 
@@ -109,10 +110,9 @@ def _search_of_family(name: str, changes: Mapping[str, Any]) -> str:
     try:
         return FAMILY_SEARCHES[choose_family({**changes, "protocol": name})].scenario
     except NoFamilyError as error:
-        instead = alternative_for(name)
-        hint = (
-            f"{error.hint}.\n{instead.reason[0].upper()}{instead.reason[1:]}:\n  {instead.command}"
-        )
+        if (own := _in_current_folder(name)) is None:
+            raise
+        hint = f"{error.hint}\n{own.reason.capitalize()}:\n  {own.command}"
         raise FieldError(name, error.allowed, hint=hint) from None
 
 

@@ -79,7 +79,12 @@ from splitbrain.scenarios.searches.class_fitting import (
 )
 from splitbrain.scenarios.searches.files import PORTABLE, file_in_release
 from splitbrain.scenarios.searches.own_checks import with_overrides_recorded
-from splitbrain.scenarios.searches.table import CORE_PORTABLE_FILES, SEARCHES, STORE_SEARCH
+from splitbrain.scenarios.searches.table import (
+    CORE_PORTABLE_FILES,
+    GENERAL_SEARCH,
+    SEARCHES,
+    STORE_SEARCH,
+)
 from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.programs.command.keys import remembering_trust
 from splitbrain.sim.validation import FieldError, FieldErrors, did_you_mean
@@ -148,8 +153,8 @@ def find(name_or_path: str | Path) -> Path:
     fuzzed = registered_name(text.removeprefix("fuzz-")) if text.startswith("fuzz-") else ""
     if search := SEARCHES.get(fuzzed):
         return FOLDERS["hunts"] / f"{search.scenario}.yaml"
-    if text == STORE_SEARCH:
-        return PORTABLE / "store.yaml"
+    if text in (STORE_SEARCH, GENERAL_SEARCH):
+        return PORTABLE / f"{text.removeprefix('fuzz-')}.yaml"
     raise _not_found_error(text, bundled=known)
 
 

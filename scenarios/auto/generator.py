@@ -19,6 +19,7 @@ from splitbrain.scenarios.auto.faults import (
     can_depose_successors,
     possible_kinds,
 )
+from splitbrain.scenarios.auto.general_faults import GeneralFaults
 from splitbrain.scenarios.auto.host_faults import HostFaults
 from splitbrain.scenarios.auto.load import Load
 from splitbrain.scenarios.auto.needs import Needs
@@ -42,9 +43,10 @@ from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.reading.drawn_configurations import keep_replaced, read_with_draw
 from splitbrain.scenarios.reading.environments import Environment, environment_of
+from splitbrain.scenarios.runs.fitting_record import is_general_search
 from splitbrain.scenarios.runs.nemesis_plan import with_drawn_pause_order, with_interleaving
 from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
-from splitbrain.sim.faults.faults import Fault, Pause
+from splitbrain.sim.faults.faults import Crash, Fault, Pause
 from splitbrain.sim.links.links import link_mapping
 from splitbrain.sim.rng import Streams
 from splitbrain.sim.units import format_duration
@@ -96,7 +98,7 @@ class AutoSettings:
         if seed is not None and vary_load:
             own_draw = replace(draw, rng=Random(f"quiet stretch {seed}"))
             line = with_quiet_stretch(seed, line, load, scale_us, own_draw)
-        faults = self._draw_faults(load, line)
+        faults, line = self._with_general_faults(self._draw_faults(load, line), load, line)
         short_load_draw = draw.fork("short load")
         host = HostFaults(scenario, self.model, pilot)
         clocks, faults = host.plan(line, draw, faults)
@@ -130,6 +132,7 @@ class AutoSettings:
             environment, scenario, model, self.pilot, line, scale_us, own_draw, loads.idle_until_us
         )
         faults = own.plan(settings._draw_faults(load, line, aims_clients=False))
+        faults, line = settings._with_general_faults(faults, load, line, is_only_added=True)
         clocks, faults = HostFaults(scenario, model, self.pilot).plan(line, draw, faults)
         raw = settings._to_value(load, line, faults, clocks)
         if loads.latency:
@@ -173,6 +176,15 @@ class AutoSettings:
         if self._may_replay and not late_duplicates:  # both bring old messages and restarts
             faults += planner.plan_replays(draw.fork("replays"))
         return faults
+
+    def _with_general_faults(
+        self, faults: list[Fault], load: Load, line: Timeline, *, is_only_added: bool = False
+    ) -> tuple[list[Fault], Timeline]:
+        if not is_general_search(self.scenario):
+            return faults, line
+        draw = load.draw.fork("general search")
+        planner = GeneralFaults(self.model, load, line, self.time_scale_us, draw)
+        return planner.plan(faults, is_only_added=is_only_added)
 
     def _to_value(
         self, load: Load, line: Timeline, faults: list[Fault], clocks: dict[str, Any]
@@ -291,8 +303,14 @@ def lacks_permanent_crash(scenario: Scenario, model: FaultModel | None = None) -
     needs = Needs.of(scenario.checks)
     if not needs.own_liveness or needs.permanent_crash:
         return False
+    if is_general_search(scenario) or any(_is_lasting_crash(one) for one in scenario.faults):
+        return False
     model = model or fault_model(scenario)
     return bool(model.nodes_that("recover")) and not model.nodes_that("stop")
+
+
+def _is_lasting_crash(fault: Fault) -> bool:
+    return isinstance(fault, Crash) and fault.until_us is None
 
 
 def _roughly(us: int) -> str:

@@ -17,6 +17,7 @@ from splitbrain.scenarios.auto.needs import Needs
 from splitbrain.scenarios.auto.sampling import Sampler
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.failed_admin_operations import is_administrative_entry
+from splitbrain.scenarios.runs.fitting_record import is_general_search
 from splitbrain.scenarios.traffic.client_nodes import NodeTraffic
 from splitbrain.scenarios.traffic.maelstrom.spec import MaelstromTraffic
 from splitbrain.scenarios.traffic.spec import Traffic, WorkItem
@@ -107,7 +108,8 @@ class Load:
         calls = (item for item in scenario.workload if not is_administrative_entry(scenario, item))
         must_succeed = self.needs.late_operations and any(calls)
         is_timed = bool(scenario.faults) or self.needs.same_times or must_succeed
-        return is_scripted or is_limited or is_timed
+        # The calls of the general search race only at the times that it drew.
+        return is_scripted or is_limited or is_timed or is_general_search(scenario)
 
     @property
     def has_own_pace(self) -> bool:

@@ -31,6 +31,7 @@ from splitbrain.scenarios.reading.setting_paths import Raw, values_at
 from splitbrain.scenarios.reading.switched_off import is_off
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.code_digest import modules_named
+from splitbrain.scenarios.runs.fitting_record import is_general_search
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.verdict.control import as_bundled
 from splitbrain.scenarios.verdict.simulator import silence
@@ -39,6 +40,7 @@ from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.validation import FieldError
 
 _SIZES = (1, 2)
+_TIME_FOR_DEADLINES = 3  # in durations of the general search, which its nemesis extends too
 _BY_NODE = ("clocks", "node_parameters")
 _BUNDLED_CODE = "splitbrain."
 
@@ -82,14 +84,24 @@ def untried_sizes(scenario: Scenario, working: Collection[int]) -> dict[str, lis
     """Return the small sizes that no seed has, as plain data, if there are any.
 
     They are ``switched_off`` if ``draw.small_clusters`` would add them, and otherwise ``dropped``.
+    If a user's own class runs at a single size, as in most files, that is given under ``only``.
     """
     entries = [one for one in parse_draw(scenario.raw.get("draw")).values() if "nodes" in one.paths]
     drawn = [entry[index].get("nodes") for entry in entries for index in range(len(entry))]
+    is_own = any(under_test(cls).own_classes for cls in scenario.kinds.classes)
+    if is_own and not (scenario.kinds.has_programs or _draws_sizes(scenario)):
+        return {"only": [len(scenario.nodes)]}
     sizes = [size for size in possible_sizes(scenario) if size not in (len(scenario.nodes), *drawn)]
     switched_off = [] if wants_small_clusters(scenario) else [n for n in sizes if n in working]
     dropped = [n for n in sizes if n not in working and _is_gap(scenario, n)]
     found = {"switched_off": switched_off, "dropped": dropped}
     return {reason: of_reason for reason, of_reason in found.items() if of_reason}
+
+
+def _draws_sizes(scenario: Scenario) -> bool:
+    paths = (path for one in parse_draw(scenario.raw.get("draw")).values() for path in one.paths)
+    keys = {path.partition(".")[0] for path in paths}
+    return bool(possible_sizes(scenario)) or not keys.isdisjoint(("nodes", "topology"))
 
 
 def _is_gap(scenario: Scenario, dropped_size: int) -> bool:
@@ -135,6 +147,9 @@ def _works_without_faults(scenario: Scenario, size: int) -> bool:
     calm = replace(small, nemesis=None, faults=Plan(), metrics=(), sometimes={})
     if not scenario.release.keeps_size_for_own_code:
         return _passes_as_in_1_2(calm)
+    if is_general_search(scenario):  # only the class's own properties say whether it works
+        longer = replace(calm, duration_us=_TIME_FOR_DEADLINES * calm.duration_us)
+        return _passing_run(longer) is not None
     our_checks = tuple(one for one in calm.checks if not _is_own(one))
     run = _run(as_bundled(replace(calm, checks=our_checks)))
     if run.error is not None or run.verdict.verdict == "violated":
@@ -146,11 +161,16 @@ def _works_without_faults(scenario: Scenario, size: int) -> bool:
 
 def _passes_as_in_1_2(calm: Scenario) -> bool:
     """Decide by the class under test and all of its checks, since the seeds' events follow."""
+    run = _passing_run(calm)
+    return run is not None and any(map(has_succeeded, run.history))
+
+
+def _passing_run(calm: Scenario) -> RunResult | None:
     try:
         run = _run(calm)
     except Exception:  # a property has named a node that is absent
-        return False
-    return run.error is None and run.passed and any(map(has_succeeded, run.history))
+        return None
+    return run if run.error is None and run.passed else None
 
 
 def _run(calm: Scenario) -> RunResult:

@@ -17,7 +17,7 @@ from splitbrain.sim.check.result import Ok, Result, Violated
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
 
-NO_PERMANENT_CRASH = "a node that stays down; to test one, set `assumptions: {crashes: stop}`"
+NO_PERMANENT_CRASH = "a node that stays down; add `{at: 1s, crash: {random: 1}}` to `faults`"
 
 
 def check_eventually_always(run: RunResult, p: Parameters) -> Result:

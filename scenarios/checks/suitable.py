@@ -2,8 +2,8 @@
 
 A check suits a protocol that has what the check reads: the observations of its contract, some
 fields, or a history of operations. Protocols need not declare their observations, so these are
-estimated from what their code mentions. The answer serves only to write error messages, and never
-to refuse a check.
+estimated from what their code mentions. The answer serves to write error messages and to choose
+the checks of the general search, and never to refuse a check.
 """
 
 from __future__ import annotations
@@ -44,7 +44,7 @@ def _features_of(kinds: Kinds) -> set[Feature]:
     has_clients = bool(kinds.serving or kinds.callers)
     stores_data = has_clients or ("get" in names and names <= COMMANDS.keys())
     speaks_maelstrom = "maelstrom" in kinds.protocols
-    has_data = any(_has_field(cls, "data") for cls in kinds.classes)
+    has_data = any(has_field(cls, "data") for cls in kinds.classes)
     has: dict[Feature, bool] = {
         "calls": has_clients or bool(operations),
         "clients": has_clients,
@@ -62,11 +62,12 @@ def _features_of(kinds: Kinds) -> set[Feature]:
 
 def _has_log(cls: type) -> bool:
     pairs = (("log", "commit_index"), ("chosen", "last_applied"))
-    has_pair = any(_has_field(cls, log) and _has_field(cls, index) for log, index in pairs)
+    has_pair = any(has_field(cls, log) and has_field(cls, index) for log, index in pairs)
     return has_pair or _has_chosen_slots(cls)
 
 
-def _has_field(cls: type, role: str) -> bool:
+def has_field(cls: type, role: str) -> bool:
+    """Return whether a class has a field or a property that plays a documented role."""
     name = declaration_of(cls).fields.get(role, role)
     return name is not None and (name in spec_of(cls).fields or hasattr(cls, name))
 

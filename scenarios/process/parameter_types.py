@@ -26,6 +26,7 @@ from splitbrain.sim.validation import (
 )
 
 __all__ = [
+    "ScenarioParser",
     "Schema",
     "check_nodes",
     "field_name",
@@ -148,7 +149,7 @@ def _nodes_named(cls: type, values: Mapping[str, Any]) -> Iterator[tuple[Path, s
                     yield from ((path, name) for _, name in _nodes_named(type(item), inside))
 
 
-class _ScenarioParser(ValueParser):
+class ScenarioParser(ValueParser):
     """A value parser that raises `FieldError` with paths and hints, and collects all errors."""
 
     def error(self, value: object, expected: str, hint: str = "") -> FieldError:
@@ -192,4 +193,4 @@ def _duration_hint(value: object) -> str:
     return "a duration is for a parameter whose name ends in _us in the class"
 
 
-_PARSER = _ScenarioParser()
+_PARSER = ScenarioParser()

@@ -42,6 +42,8 @@ DEALING = "bundled_dealing"
 """``{except: [NAME, ...]}``: all other entries are `dealt`."""
 SMALL_CLUSTERS = "small_clusters"
 """True or false: whether an environment may reduce the cluster to one or two nodes."""
+DRAWN_CALLS = "bundled_calls"
+"""``{round_trip: TIME}``: each seed draws its ``workload``; see `drawn_calls`."""
 WHEN_OFF = "bundled_off"
 """``{NAME: settings}``: what ``draw.NAME=off`` sets besides the entry's first alternative."""
 
@@ -156,6 +158,11 @@ def _parse_entry(name: str, value: object) -> Dimension | None:
         raise FieldError(value, "{except: [...]}, with the paths that no environment changes")
     if name == SMALL_CLUSTERS and isinstance(value, bool):
         return None
+    if name == DRAWN_CALLS:
+        match value:
+            case {"round_trip": time} if parse_duration(time):
+                return None
+        raise FieldError(value, "{round_trip: TIME}, the time within which calls race")
     if name == WHEN_OFF:
         if isinstance(value, Mapping) and all(isinstance(one, Mapping) for one in value.values()):
             return None

@@ -43,6 +43,7 @@ from splitbrain.scenarios.reading.dealing import dealt
 from splitbrain.scenarios.reading.draw_syntax import (
     AIMED_ENTRIES,
     DEALING,
+    DRAWN_CALLS,
     SUBCLASS_SLACK,
     Choices,
     Dimension,
@@ -69,7 +70,10 @@ from splitbrain.scenarios.reading.switched_off import (
     switched_off_operations,
     without_calls,
 )
+from splitbrain.scenarios.traffic.drawn_calls import draw_calls
+from splitbrain.scenarios.traffic.workload import parse_workload
 from splitbrain.sim.rng import Streams
+from splitbrain.sim.units import parse_duration
 from splitbrain.sim.validation import FieldError, FieldErrors, format_field_path
 from splitbrain.sim.validation import Path as FieldPath
 
@@ -171,7 +175,7 @@ class _ConfigurationSpace:
             indexes = self._in_environment(indexes, environment)
         choices = tuple(indexes.get(name) for name in entries)
         if self.known is not None and choices in self.known:
-            return keep_replaced(self.base, scenario, self.known[choices])
+            return keep_replaced(self.base, scenario, self._with_calls(self.known[choices], seed))
         chosen = {name: entries[name][index] for name, index in indexes.items()}
         settings = _merge(chosen[name] for name in self.dimensions if name in chosen)
         cases = {name: AimedCase.parse(chosen[name]) for name in self.aimed if name in chosen}
@@ -189,7 +193,16 @@ class _ConfigurationSpace:
             concrete = read_with_draw(raw, self.base.source)
         if self.known is not None:
             self.known[choices] = concrete
-        return keep_replaced(self.base, scenario, concrete)
+        return keep_replaced(self.base, scenario, self._with_calls(concrete, seed))
+
+    def _with_calls(self, concrete: Scenario, seed: int) -> Scenario:
+        """Draw the workload, if the search asks for that. It depends on the drawn nodes."""
+        if not (entry := self.base.raw["draw"].get(DRAWN_CALLS)):
+            return concrete
+        kinds, round_trip_us = concrete.kinds, parse_duration(entry["round_trip"])
+        calls = draw_calls(kinds, concrete.duration_us, round_trip_us, Streams(seed)["calls"])
+        workload = parse_workload(calls, kinds=kinds, nodes=None, duration_us=None)
+        return replace(concrete, workload=workload, raw={**concrete.raw, "workload": calls})
 
     def _in_environment(self, indexes: dict[str, int], environment: Environment) -> dict[str, int]:
         """Leave out the aimed cases, and the options that an environment keeps at their default."""

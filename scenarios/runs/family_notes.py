@@ -7,6 +7,7 @@ from enum import StrEnum
 
 from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain._runtime.text import join_with_and, join_with_or
+from splitbrain.protocols.assumptions import needed_kinds
 from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.model import CheckSpec, Scenario, split_entry
 from splitbrain.sim.validation import format_flow
@@ -19,6 +20,7 @@ class Family(StrEnum):
     DETECTOR = "detector"
     GOSSIP = "gossip"
     COMMIT = "commit"
+    ANY = "any"
 
     @property
     def noun(self) -> str:
@@ -31,6 +33,7 @@ _NOUNS = {
     Family.DETECTOR: "a failure detector",
     Family.GOSSIP: "gossip",
     Family.COMMIT: "atomic commit",
+    Family.ANY: "a protocol of no family",
 }
 _DEMANDS = {
     "linearizable": "be linearizable",
@@ -40,6 +43,11 @@ _DEMANDS = {
     "eventual-strong-accuracy": "trust live ones once the faults end",
     "atomic-commit": "decide each transaction alike on all nodes",
     "atomic-transactions": "apply it atomically",
+    "one-leader-per-term": "have at most one leader in a term",
+    "agreement": "agree on one proposed value",
+    "mutual-exclusion": "let one node in at a time",
+    "snapshots": "take consistent snapshots",
+    "converged": "end with the same `data` on all nodes",
 }
 
 
@@ -48,17 +56,26 @@ def family_remark(
 ) -> Remark:
     """Say as what the protocol is tested and, unless a failure shows it, what that demands."""
     demands = [demand for spec in scenario.checks if (demand := _demand(spec))]
-    note = f"tested as {family.noun}"
+    is_general = family is Family.ANY
+    note = "tested by the general search" if is_general else f"tested as {family.noun}"
     if demands:
-        note += f", which must {join_with_and(list(dict.fromkeys(demands)))}"
+        subject = ": it" if is_general else ", which"
+        note += f"{subject} must {join_with_and(list(dict.fromkeys(demands)))}"
+    if is_general and (needed := sorted(needed_kinds(scenario.right.classes))):
+        nodes = "nodes" if "all" in needed else f"nodes of the kind {join_with_or(needed)}"
+        note += f", provided that crashed {nodes} come back"
     if refused:
         note += f"; it refuses {join_with_and(list(refused))}, so no client sends that"
+    if has_failed and is_general:  # the failure names the property
+        return Remark(note)
     if has_failed:
         return Remark(f"tested as {family.noun}", Kind.PREMISE, sentence=note)
     return Remark(note, Kind.PREMISE)
 
 
 def _demand(spec: CheckSpec) -> str:
+    if function := spec.parameters.get("that", "").partition(":")[2]:
+        return f"keep {function}" if spec.id == "always" else f"reach {function}"
     if spec.id == "recovers":
         if spec.parameters.get("bound_us", 0) < 0:  # switched off
             return ""

@@ -102,6 +102,12 @@ def fitting_of(scenario: Scenario) -> Fitting | None:
     return None if value is None else parse_fitting(value)
 
 
+def is_general_search(scenario: Scenario) -> bool:
+    """Return whether a scenario is the search for a class of no family, or one of its seeds."""
+    fitting = fitting_of(scenario)
+    return fitting is not None and fitting.family is Family.ANY
+
+
 def follows_pilot(raw: Mapping[str, Any]) -> bool:
     """Return whether a pilot of a class written from scratch chose this data's checks and times."""
     return raw.get(FITTED) is not None and parse_fitting(raw[FITTED]).family is not None

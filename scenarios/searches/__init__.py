@@ -12,5 +12,6 @@ For a class written from scratch:
 * `families` and `family_choice`: infer its family in a pilot, or say what the user must write.
 * `portable_search`: builds its search from a file in ``portable/``, which `portable_files` reads.
 * `stores`: chooses the commands and checks of a store. `pilots` runs the pilots.
+* `general`: adapts the search for a class of no family to its operations and fields.
 * `auto_files`: completes a file with ``checks: auto``.
 """

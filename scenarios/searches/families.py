@@ -14,6 +14,7 @@ from typing import Any, NamedTuple
 
 from splitbrain.protocols.contract import declaration_of, has_role, kind_of
 from splitbrain.protocols.spec import spec_of
+from splitbrain.scenarios.checks.declared_checks import declared_in
 from splitbrain.scenarios.process.class_loading import hints_of
 from splitbrain.scenarios.process.node_kinds import Kinds, parse_kinds
 from splitbrain.scenarios.reading.overrides import with_overrides
@@ -23,6 +24,7 @@ from splitbrain.scenarios.runs.family_notes import Family
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.searches import pilots
 from splitbrain.scenarios.searches.portable_files import cluster_of
+from splitbrain.scenarios.traffic.drawn_calls import operations_in
 from splitbrain.sim.units import format_duration
 
 TRANSACT = "Transact"
@@ -51,7 +53,7 @@ class Findings:
 
     Attributes:
         calls: The families that fit, each with the call that showed it, if one did.
-        errors: The exceptions that ended a pilot.
+        errors: The exceptions that ended a pilot, each with its file and line.
     """
 
     calls: dict[Family, Call | None] = field(default_factory=dict)
@@ -66,6 +68,7 @@ def infer_families(changes: Mapping[str, Any]) -> Findings:
     """
     kinds = parse_kinds(changes["protocol"])
     declared = {name for cls in kinds.classes for name in declaration_of(cls).emits}
+    has_properties = bool(declared_in(kinds))
     found = Findings()
     if kinds.serving:
         found.calls[Family.STORE] = None
@@ -73,10 +76,14 @@ def infer_families(changes: Mapping[str, Any]) -> Findings:
     for call in calls or [None]:
         run = _run_pilot(kinds, call, changes)
         if run.error is not None:
-            found.errors.append(str(run.error).partition("\n")[0])
+            message, place = str(run.error).partition("\n")[0], run.error.place
+            found.errors.append(message if place in message else f"{message} ({place})")
         observations = [observation for _, _, observation, _ in run.settled]
+        if has_properties:  # whose class may well call its own observation `Learned` or `Voted`
+            observations = [one for one in observations if _has_subject(one)]
         emitted = {*declared, *map(kind_of, observations)}
-        if "Suspect" in emitted:
+        # A detector's search would call none of the operations that the properties are about.
+        if "Suspect" in emitted and not (has_properties and operations_in(kinds)):
             found.calls.setdefault(Family.DETECTOR, None)
         if not run.scenario.workload:
             continue
@@ -87,6 +94,11 @@ def infer_families(changes: Mapping[str, Any]) -> Findings:
         if emitted & {"Began", "Voted"} or any(has_role(one, "tx") for one in decisions):
             found.calls.setdefault(Family.COMMIT, call)
     return found
+
+
+def _has_subject(observation: object) -> bool:
+    """Return whether an observation says which peer, rumor or transaction it is about."""
+    return any(has_role(observation, role) for role in ("peer", "rumor", "tx"))
 
 
 def possible_calls(kinds: Kinds) -> list[Call]:

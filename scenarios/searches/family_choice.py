@@ -4,8 +4,7 @@ from __future__ import annotations
 
 import re
 import sys
-from collections.abc import Iterator, Mapping
-from contextlib import suppress
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from splitbrain._runtime import shell
@@ -16,33 +15,21 @@ from splitbrain.scenarios.process.node_kinds import parse_kinds
 from splitbrain.scenarios.process.parameters import AUTOMATIC
 from splitbrain.scenarios.reading.overrides import format_assignment
 from splitbrain.scenarios.runs.family_notes import Family
+from splitbrain.scenarios.searches import general
 from splitbrain.scenarios.searches.families import infer_families
 from splitbrain.scenarios.searches.table import FAMILY_SEARCHES
 from splitbrain.sim.validation import FieldError, Path, format_flow
 
-_ONE_FAMILY = "a store, a failure detector, gossip or atomic commit"
-_NEEDED = (
-    "a store handles sb.Request; a detector emits Suspect after a crash; gossip emits Learned, and "
-    "atomic commit Voted and Decided, after an operation that takes a string, such as "
-    "Publish(rumor) or Begin(tx). To call another operation, set `workload`"
-)
-_KINDS = (
-    "If it is one of several kinds of node, name a search such as fuzz-2pc, with --set "
-    "'protocol={coordinator: MODULE:CLASS, participant: MODULE:CLASS}'. `peers` then has only a "
-    "node's own kind, and a parameter `participant: tuple[NodeId, ...]` or `coordinator: NodeId` "
-    "gets the other"
-)
-
 
 class NoFamilyError(FieldError):
-    """No family fits a protocol, which therefore needs a workload and checks of the user's."""
+    """No search fits a protocol as it is given."""
 
 
 def choose_family(changes: Mapping[str, Any], path: Path = ()) -> Family:
     """Return the family of the overrides' ``protocol``. ``path`` says where an error belongs.
 
     Raises:
-        FieldError: If no family or several fit, or the protocol cannot run by itself.
+        FieldError: If several families fit, there is nothing to check, or the protocol cannot run.
     """
     protocol = changes["protocol"]
     try:
@@ -58,11 +45,14 @@ def choose_family(changes: Mapping[str, Any], path: Path = ()) -> Family:
         fitting = join_with_and([family.noun for family in found.calls])
         hint = f"in a pilot, it behaves as {fitting}, so choose one:{commands}"
         raise FieldError(protocol, "a protocol of one family", path=path, hint=hint)
+    if isinstance(protocol, str) and (hint := _command_with_kinds(protocol)):
+        raise NoFamilyError(protocol, "a whole protocol", path=path, hint=hint)
+    if general.has_checks(changes):  # its seeds report any exception, with the steps that led to it
+        return Family.ANY
     if found.errors:
-        hint = f"its family is unknown, because a pilot ended with {found.errors[0]}\n{_KINDS}"
-        raise FieldError(protocol, _ONE_FAMILY, path=path, hint=hint)
-    hint = f"in a pilot, it is none of these: {_NEEDED}.\n{_KINDS}"
-    raise NoFamilyError(protocol, _ONE_FAMILY, path=path, hint=hint)
+        hint = f"a trial run ended with {found.errors[0]}"
+        raise FieldError(protocol, "a protocol that can run", path=path, hint=hint)
+    raise NoFamilyError(protocol, general.EXPECTED, path=path, hint=general.HOW_TO_DECLARE)
 
 
 def _command(family: Family, protocol: object) -> str:
@@ -80,17 +70,14 @@ def _what_is_missing(name: str, changes: Mapping[str, Any]) -> str:
     missing = [one for one in map(written_name, _required(cls)) if one not in given]
     if not missing:
         return ""
-    if protocols := _kinds_in_module(name, cls):
-        with suppress(FieldError):
-            for family in infer_families({"protocol": protocols}).calls:
-                command = _command(family, protocols)
-                return f"this protocol has several kinds of node, so name each:\n  {command}"
+    if hint := _command_with_kinds(name):
+        return hint
     settings = (format_assignment(f"parameters.{one}", "VALUE") for one in missing)
     command = shell.join(["splitbrain", "fuzz", name, *shell.set_options(settings)])
     kinds = format_flow({"KIND": name, missing[0]: "MODULE:CLASS"})
     return (
-        f"it needs {join_with_and(missing)}. If that is another kind of node, name a family's "
-        f"search, such as fuzz-store or fuzz-2pc, with --set 'protocol={kinds}'. Otherwise give it "
+        f"it needs {join_with_and(missing)}. If that is another kind of node, name a "
+        f"search, such as fuzz-any or fuzz-store, with --set 'protocol={kinds}'. Otherwise give it "
         f"a default, or replace each VALUE:\n  {command}"
     )
 
@@ -100,35 +87,60 @@ def _required(cls: type) -> list[str]:
     return [name for name, default in parameters if default is _MISSING and name not in AUTOMATIC]
 
 
-def _kinds_in_module(name: str, cls: type) -> dict[str, str]:
+def _command_with_kinds(name: str) -> str:
+    """Show the command for a class that seems to be one of several kinds of node; otherwise ""."""
+    protocols = _kinds_in_module(name)
+    if len(protocols) < 2:
+        return ""
+    try:
+        family = next(iter(infer_families({"protocol": protocols}).calls), Family.ANY)
+    except FieldError:
+        return ""
+    return (
+        f"this protocol has several kinds of node, so name each:\n  {_command(family, protocols)}"
+    )
+
+
+def _kinds_in_module(name: str) -> dict[str, str]:
     """Guess a protocol's kinds of node, for a hint: ``participant`` may need `Participant`."""
-    kinds: dict[str, type] = {}
-    pending = [cls]
-    while pending:
-        for kind in _required(pending.pop()):
-            if kind in kinds:
-                continue
-            is_own = any(_is_called(base, kind) for base in cls.__mro__)
-            other = cls if is_own else next(_namesakes(cls, kind), None)
+    (cls,) = parse_kinds(name).classes
+    modules = (sys.modules[base.__module__] for base in cls.__mro__[:-1])
+    found = [one for module in modules for one in vars(module).values()]
+    processes = [one for one in found if isinstance(one, type) and hasattr(one, "__splitbrain__")]
+    kinds: dict[type, str] = {}
+    members = [cls]
+    for member in members:  # a worklist: the loop appends to it
+        for kind in _required(member):
+            other = _namesake([*members, *processes], kind)
             if other is None:
                 return {}
-            kinds[kind] = other
-            pending.append(other)
-    if cls not in kinds.values():
-        kinds[_kind_name(cls)] = cls
-    paths = {kind: f"{one.__module__}:{one.__name__}" for kind, one in sorted(kinds.items())}
-    return {kind: name if kinds[kind] is cls else path for kind, path in paths.items()}
+            kinds[other] = kind
+            if other not in members:
+                members.append(other)
+        # A server that only answers does not name its clients, but they name it.
+        for other in processes:
+            is_new = _original(other) not in map(_original, members)
+            if is_new and any(_namesake([member], kind) for kind in _required(other)):
+                members.append(other)
+    paths = {one: name if one is cls else f"{one.__module__}:{one.__name__}" for one in members}
+    return dict(
+        sorted((kinds.get(one) or _kind_name(_original(one)), paths[one]) for one in members)
+    )
 
 
-def _namesakes(cls: type, kind: str) -> Iterator[type]:
-    for base in cls.__mro__[:-1]:
-        for value in vars(sys.modules[base.__module__]).values():
-            if hasattr(value, "__splitbrain__") and _is_called(value, kind):
-                yield value
+def _original(cls: type) -> type:
+    """Return the class of which this is a variant: its oldest base that has handlers."""
+    bases = (base for base in reversed(cls.__mro__) if hasattr(base, "__splitbrain__"))
+    return next((base for base in bases if spec_of(base).handlers), cls)
 
 
-def _is_called(cls: type, kind: str) -> bool:
-    return _kind_name(cls) in (kind, kind.removesuffix("s"))
+def _namesake(classes: Sequence[type], kind: str) -> type | None:
+    """Return the first that is or extends a `Server` for ``servers``, or else a `LockServer`."""
+    words = (kind, kind.removesuffix("s"))
+    names = [(cls, _kind_name(base)) for cls in classes for base in cls.__mro__]
+    exact = [cls for cls, name in names if name in words]
+    similar = [cls for cls, name in names if name.rpartition("_")[2] in words]
+    return next(iter(exact or similar), None)
 
 
 def _kind_name(cls: type) -> str:

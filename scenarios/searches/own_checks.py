@@ -12,7 +12,8 @@ from splitbrain.scenarios.check_origins import SEARCH, listed_checks, with_origi
 from splitbrain.scenarios.reading.overrides import overridden_checks, resolved_paths
 from splitbrain.scenarios.reading.setting_paths import Raw
 from splitbrain.scenarios.releases import release_in
-from splitbrain.scenarios.runs.fitting_record import FITTED, follows_pilot
+from splitbrain.scenarios.runs.family_notes import Family
+from splitbrain.scenarios.runs.fitting_record import FITTED, parse_fitting
 
 # Overrides of these keys leave the settings for which the bounds of a search were written.
 _NOT_SETTINGS = ("protocol", "mistake", "checks", "seeds", "release", "metrics", "name", "title")
@@ -20,7 +21,9 @@ _NOT_SETTINGS = ("protocol", "mistake", "checks", "seeds", "release", "metrics",
 
 def with_overrides_recorded(data: Raw, changes: Mapping[str, Any]) -> Raw:
     """Mark the checks of a search as ours, if its settings are no longer those of its bounds."""
-    is_fitted = data.get(FITTED) is not None and not follows_pilot(data)
+    # The general search knows nothing about how long its class may take.
+    record = data.get(FITTED)
+    is_fitted = record is not None and parse_fitting(record).family in (None, Family.ANY)
     is_overridden = any(path[0] not in _NOT_SETTINGS for path in resolved_paths(data, changes))
     if not (is_fitted or (is_overridden and release_in(data).controls_own_deadlines)):
         return data

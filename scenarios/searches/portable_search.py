@@ -16,7 +16,7 @@ from splitbrain.scenarios.reading.setting_paths import Raw, with_values
 from splitbrain.scenarios.releases import Release, release_in
 from splitbrain.scenarios.runs.family_notes import Family
 from splitbrain.scenarios.runs.fitting_record import FITTED, Fitting
-from splitbrain.scenarios.searches import pilots, stores
+from splitbrain.scenarios.searches import general, pilots, stores
 from splitbrain.scenarios.searches.families import TRANSACT, Call, infer_families, possible_calls
 from splitbrain.scenarios.searches.files import PORTABLE, file_in_release
 from splitbrain.scenarios.searches.portable_files import read_at_scale
@@ -39,6 +39,9 @@ def portable_data(name: str, changes: Mapping[str, Any]) -> Raw:
     kinds = parse_kinds(changes["protocol"])
     release = release_in(changes)
     family = PORTABLE_FAMILIES[name]
+    if family is Family.ANY and not general.has_checks(changes):
+        hint = general.HOW_TO_DECLARE
+        raise FieldError(changes["protocol"], general.EXPECTED, path=("protocol",), hint=hint)
     if family is Family.COMMIT and any(TRANSACT in operations_of(cls) for cls in kinds.classes):
         name = "transactions"
     current = PORTABLE / f"{name}.yaml"
@@ -52,6 +55,8 @@ def portable_data(name: str, changes: Mapping[str, Any]) -> Raw:
 
     def at_scale(scale_us: int) -> Raw:
         raw = read_at_scale(file, scale_us, changes)
+        if family is Family.ANY:
+            return general.with_sample_calls(raw, scale_us, changes)
         if is_store and not is_our_mix:
             return stores.without_our_commands(raw, changes)
         return raw if call is None else _with_call(raw, call)
@@ -69,6 +74,10 @@ def portable_data(name: str, changes: Mapping[str, Any]) -> Raw:
 
     system = with_overrides(raw, pilots.system_changes(raw, changes, release))
     assumed = fault_model(read_scenario(system)).assumptions
+    if family is Family.ANY:
+        if assumed.max_delay is not None:
+            raw = general.within_max_delay(raw, assumed.max_delay)
+        raw = with_declared_checks(raw, changes, also=general.fitting_checks(kinds))
     may_stay_down = assumed.crashes != "none" and assumed.max_failures != 0
     if family is Family.COMMIT:  # otherwise we cannot tell whether a survivor may wait
         promises = {declaration_of(cls).may_block for cls in kinds.classes}

@@ -87,12 +87,14 @@ class FamilySearch(NamedTuple):
 
 
 STORE_SEARCH = "fuzz-store"
-"""The only search without a bundled protocol."""
+GENERAL_SEARCH = "fuzz-any"
+"""The two searches without a bundled protocol."""
 FAMILY_SEARCHES: Mapping[Family, FamilySearch] = {
     Family.STORE: FamilySearch(STORE_SEARCH, "store"),
     Family.DETECTOR: FamilySearch("fuzz-heartbeat", "heartbeat"),
     Family.GOSSIP: FamilySearch("fuzz-gossip", "gossip"),
     Family.COMMIT: FamilySearch("fuzz-2pc", "two-phase-commit"),
+    Family.ANY: FamilySearch(GENERAL_SEARCH, "any"),
 }
 """The searches for protocols written from scratch."""
 PORTABLE_FAMILIES: Mapping[str, Family] = {

@@ -10,7 +10,8 @@ from typing import Any, get_type_hints
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import Map, NodeId
 from splitbrain.scenarios.process.node_kinds import Kinds
-from splitbrain.scenarios.process.parameter_types import check_nodes, parse_as, read_named
+from splitbrain.scenarios.process.parameter_types import check_nodes, read_named
+from splitbrain.scenarios.traffic.argument_syntax import is_record, parse_argument, record_fields
 from splitbrain.scenarios.traffic.spec import COMMANDS, WorkItem
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.roles import nodes_with_role
@@ -211,6 +212,11 @@ def _read_arguments(
 _argument_types = lru_cache(maxsize=256)(get_type_hints)  # a seed may read the workload again
 
 
+def parse_operation(operation: type, given: Mapping[Any, object]) -> object:
+    """Build an operation from the arguments that an entry has under ``with``."""
+    return operation(**_parse_arguments(operation, given))
+
+
 def _parse_arguments(operation: type, given: Mapping[object, object]) -> dict[str, Any]:
     fields = {field.name: field for field in dataclasses.fields(operation)}
     hints = _argument_types(operation)
@@ -222,7 +228,7 @@ def _parse_arguments(operation: type, given: Mapping[object, object]) -> dict[st
     arguments = read_named(
         given,
         fields,
-        lambda name, value: parse_as(hints[name], value, duration=name.endswith("_us")),
+        lambda name, value: parse_argument(name, hints[name], value),
         what=f"the arguments of {operation.__name__}",
         needed=without_default,
         missing=f"an argument of {operation.__name__}",
@@ -315,6 +321,11 @@ def substitute_index(value: Any, number: int) -> Any:
     """Replace ``{i}`` with ``number`` in every string nested in ``value``, keys included."""
     if isinstance(value, str):
         return value.replace("{i}", str(number))
+    if isinstance(value, bytes):
+        return value.replace(b"{i}", b"%d" % number)
+    if is_record(type(value)) and "{i}" in repr(value):
+        parts = {name: getattr(value, name) for name in record_fields(type(value))}
+        return type(value)(**substitute_index(parts, number))
     if type(value) in (list, tuple):
         return type(value)(substitute_index(item, number) for item in value)
     if isinstance(value, (dict, Map)):

@@ -18,6 +18,7 @@ from splitbrain.scenarios.checks.connectivity import lasting_records
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
 from splitbrain.scenarios.checks.histories import operations_of
 from splitbrain.scenarios.runs.caveats import SERVICE_CAVEATS, Caveat
+from splitbrain.scenarios.runs.fitting_record import is_general_search
 from splitbrain.scenarios.runs.idle_faults import idle_fault_caveat
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.verdict.experiment import NOT_OWED, Name, Outcome, is_violated
@@ -146,6 +147,8 @@ class Notes:
 
     def _on_recovery(self, only_caveats: bool) -> list[_Note]:
         run = self._run
+        if is_general_search(run.scenario) and not recovers.is_enabled(run.scenario):
+            return []  # the class has said what it promises, and that need not include an answer
         recovery = recovers.recovery_of(run)
         notes = self._on_calls(recovery) if recovers.is_enabled(run.scenario) else []
         if notes and recovery is not None:

@@ -17,6 +17,7 @@ from splitbrain.scenarios.auto.timeline import (
 from splitbrain.scenarios.checks.service_limits import has_short_sessions
 from splitbrain.scenarios.process.class_loading import invariant_of, is_bundled_protocol
 from splitbrain.scenarios.reading.environments import Environment, Pace
+from splitbrain.scenarios.runs.fitting_record import is_general_search
 from splitbrain.scenarios.traffic.generators import KvGenerator
 from splitbrain.scenarios.traffic.spec import Traffic, WorkItem
 from splitbrain.sim.units import format_duration
@@ -51,14 +52,14 @@ class LoadPlanner:
 
     def plan(self) -> Timeline:
         """Change the load, and return the phases of the run."""
-        scenario, environment = self.load.scenario, self.environment
+        scenario = self.load.scenario
         if self._may_pace_clients:
             line = self._pace_clients()
         else:
             line = draw_timeline(self.load, self.pilot, self.scale_us, vary_load=self._is_ours)
         if scenario.traffic is not None:
             self._choose_commands()
-        elif scenario.workload and self._is_ours and environment.may_change("workload", "duration"):
+        elif scenario.workload and self._may_pace_workload:
             return self._pace_workload(line)
         return line
 
@@ -87,6 +88,12 @@ class LoadPlanner:
         is_limited = scenario.service is not None or scenario.inbox is not None
         paths = (f"traffic.{key}" for key in _PACE)
         return not (is_scripted or is_limited) and self.environment.may_change("duration", *paths)
+
+    @property
+    def _may_pace_workload(self) -> bool:
+        if is_general_search(self.load.scenario):  # each of its seeds draws a pace already
+            return False
+        return self._is_ours and self.environment.may_change("workload", "duration")
 
     def _scaled(self, low: float, high: float) -> int:
         return self.load.draw.time(self.scale_us * self.load.draw.log_uniform(low, high))

@@ -88,7 +88,8 @@ class Remark:
         if self.sentence:
             return self.sentence
         if self.kind is Kind.RELAXATION:
-            return f"if {self.reason}, pass `{self.options}`"
+            advice = f"pass `{self.options}`" if self.remedy else self.advice
+            return f"if {self.reason}, {advice}"
         text = f"{self.subject}, because {self.reason}" if self.subject else self.reason
         settings = [f"{path}: {value}" for path, value in self.remedy.items()]
         advice = self.advice or (f"set {join_with_and(settings)}" if settings else "")

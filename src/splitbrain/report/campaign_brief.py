@@ -390,6 +390,9 @@ def not_tried_lines(summary: Summary, *, is_brief: bool = False) -> Iterator[str
         yield f"not tried: {NO_PERMANENT_CRASH}"
     untried = summary.get("auto_nemesis", {}).get("sizes_not_tried", {})
     sizes = {} if summary["failures"] else untried
+    if "only" in sizes:
+        nodes = pluralize(*sizes["only"], "node")
+        yield f"not tried: any other size than {nodes}; `draw` can vary `nodes`"
     if "dropped" in sizes:
         yield f"not tried: {describe_sizes(*sizes['dropped'])}"
     if "switched_off" in sizes:

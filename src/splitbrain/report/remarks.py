@@ -68,11 +68,13 @@ class Remarks:
             yield from wrapped(self.text(remark), "  ")
 
     def remedy_lines(self) -> Iterator[str]:
-        """Yield the remedy, if it is one of overrides. Wrapping would break them."""
+        """Yield the remedy, if it is a line to paste. Wrapping would break that."""
         remark = self.remedied
         if remark is not None and remark.remedy:
             label = f"if {remark.reason}" if remark.kind is Kind.RELAXATION else "try"
             yield one_line(f"{label}: {remark.options}")
+        elif remark is not None and remark.kind is Kind.RELAXATION:
+            yield one_line(f"if {remark.reason}: {remark.advice}")
 
     def detail_lines(self) -> Iterator[str]:
         """Yield the whole sentence of each remark that the default report omits or shortens."""

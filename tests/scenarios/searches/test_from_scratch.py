@@ -57,16 +57,17 @@ def test_class_name_search_and_auto_file_give_the_same_events():
     assert all(events == first for events in others)
 
 
-def test_class_of_no_family_is_told_what_each_needs():
-    with pytest.raises(sb.ScenarioError, match=r"(?s)handles sb.Request.*splitbrain new protocol"):
+def test_class_with_nothing_to_check_is_shown_how_to_declare_a_property():
+    with pytest.raises(sb.ScenarioError, match=r"@sb.contract\(always="):
         sb.load(name_of(own.Idle))
     with pytest.raises(sb.ArgumentError, match="in a dict"):
         sb.load(own.Idle)
 
 
-def test_exception_in_the_pilot_is_reported():
-    with pytest.raises(sb.ScenarioError, match=r"a pilot ended with .*KeyError"):
+def test_exception_in_the_pilot_is_reported_with_its_line():
+    with pytest.raises(sb.ScenarioError, match=r"KeyError.*scratch_protocols.py:\d+") as caught:
         sb.load(name_of(own.RaisesOnSpread))
+    assert "kinds of node" not in str(caught.value)
 
 
 @pytest.mark.slow

@@ -5,6 +5,8 @@ import pytest
 import splitbrain as sb
 from splitbrain.report.campaign import not_tried_lines
 from splitbrain.scenarios.checks.own_liveness import NO_PERMANENT_CRASH
+from splitbrain.scenarios.reading.yaml import read_yaml
+from tests.scenarios.searches import general_protocols
 
 pytestmark = pytest.mark.moderate
 
@@ -80,3 +82,35 @@ def test_pass_says_that_no_service_was_demanded_under_a_lasting_crash(scenario, 
 def test_demand_for_service_gets_no_such_note(scenario):
     notes = summary_of(scenario | {"faults": LASTING_CRASH}).get("notes", ())
     assert not any("no check demands service" in note for note in notes)
+
+
+OWN_FILE = {
+    "protocol": f"{general_protocols.__name__}:Maximum",
+    "nodes": 3,
+    "workload": [{"at": "100ms", "node": "n1", "invoke": "Raise", "with": {"by": 1}}],
+    "nemesis": "auto",
+    "checks": ["converged"],
+    "duration": "2s",
+}
+
+
+@pytest.mark.parametrize(
+    ("scenario", "is_reported"),
+    [
+        pytest.param(OWN_FILE, True, id="one size"),
+        pytest.param(OWN_FILE | {"draw": {"nodes": [3, 4]}}, False, id="drawn sizes"),
+        pytest.param(general_protocols.Maximum, False, id="search"),
+    ],
+)
+def test_pass_of_a_users_class_names_its_only_size(scenario, is_reported):
+    lines = not_tried_lines(summary_of(scenario))
+    assert any("other size than 3 nodes" in line for line in lines) == is_reported
+
+
+def test_advised_crash_lasts_while_other_nodes_restart():
+    advised = read_yaml(NO_PERMANENT_CRASH.split("`")[1].encode()).value
+    scenario = sb.load(OWN_FILE | {"faults": [advised]})
+    assert f"not tried: {NO_PERMANENT_CRASH}" not in not_tried_lines(summary_of(scenario))
+    clusters = [sb.run(scenario, seed, trace=False).cluster for seed in range(1, 6)]
+    assert all(sum(not node.up for node in one.nodes.values()) == 1 for one in clusters)
+    assert any(time_us > 0 for one in clusters for time_us, _ in one.boots)

@@ -10,10 +10,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
+from splitbrain.protocols.assumptions import needed_kinds
 from splitbrain.scenarios.auto.fault_model import fault_model
 from splitbrain.scenarios.auto.needs import Needs
 from splitbrain.scenarios.checks import recovers, tolerance
 from splitbrain.scenarios.checks.registry import CHECKS
+from splitbrain.scenarios.runs.fitting_record import is_general_search
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.model import Scenario
@@ -26,6 +28,8 @@ def needs_lasting_crash(scenario: Scenario) -> bool:
     """
     needs = Needs.of(scenario.checks)
     if needs.permanent_crash or _has_tolerance(scenario):
+        return False
+    if is_general_search(scenario) and needed_kinds(scenario.kinds.classes):  # its remark says so
         return False
     if not (scenario.traffic is not None or needs.own_liveness or _has_liveness_check(scenario)):
         return False
@@ -42,6 +46,10 @@ def undemanded_service_notes(scenario: Scenario) -> Iterator[str]:
     if any(
         spec.id == "maelstrom" or not CHECKS.find(spec.id).obligations for spec in scenario.checks
     ):
+        return
+    if is_general_search(scenario):
+        if not _has_liveness_check(scenario):
+            yield "nothing demands progress; a property under `eventually` would"
         return
     if scenario.traffic is not None:  # an elected leader or an equal replica serves no client
         remedy = "`recovers: {tolerates: minority}`"
