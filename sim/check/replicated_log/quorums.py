@@ -77,14 +77,15 @@ def _check_quorums_intersect(s: Step) -> str | None:
 def _check_election_quorum(s: Step, seen: Quorums, electors: set[str]) -> str | None:
     if electors not in seen.elected:
         seen.elected.append(electors)
-    s.supporters = electors
     elected = f"leads term {s.now.term} with the votes of {_list(electors)}"
     for holders in seen.committed:
         if electors.isdisjoint(holders):
+            s.supporters = _smaller(electors, holders)
             return f"{elected}, although {_list(holders)} sufficed to commit an entry without them"
     for others in seen.elected:
         # Two elections need a common voter only if two servers can campaign in one term.
         if electors.isdisjoint(others) and _has_contested_term(s):
+            s.supporters = _smaller(electors, others)
             return f"{elected}, although {_list(others)} sufficed to elect a leader without them"
     return None
 
@@ -95,12 +96,17 @@ def _check_commit_quorum(s: Step, seen: Quorums, holders: set[str]) -> str | Non
     seen.committed.append(holders)
     for electors in seen.elected:
         if holders.isdisjoint(electors):
-            s.index, s.supporters = s.now.commit_index, holders
+            s.index, s.supporters = s.now.commit_index, _smaller(holders, electors)
             return (
                 f"committed index {s.index} on {_list(holders)}, although {_list(electors)} "
                 "sufficed to elect a leader without them"
             )
     return None
+
+
+def _smaller(quorum: set[str], other: set[str]) -> set[str]:
+    """Return the quorum that a change of membership must explain. The other may be a majority."""
+    return min(quorum, other, key=len)
 
 
 def _list(nodes: set[str]) -> str:
