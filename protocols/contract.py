@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from functools import cache
 from operator import attrgetter
 from typing import Any, Literal, NamedTuple, TypeVar, get_args
 
@@ -82,6 +83,7 @@ class Declaration(NamedTuple):
     emits: frozenset[str] = frozenset()
     may_block: BlockingPromise | None = None
     properties: tuple[DeclaredProperty, ...] = ()  # without the inherited; see `properties_of`
+    guessed: tuple[str, ...] = ()  # those of `fields` that a search chose, and not the user
 
 
 _UNDECLARED = Declaration()
@@ -199,6 +201,42 @@ def contract(
         return cls
 
     return declare
+
+
+def is_name_free(cls: type, role: str) -> bool:
+    """Return whether a process class neither uses nor declares a documented name."""
+    return role not in {*_attribute_names(cls), *declaration_of(cls).fields}
+
+
+@cache
+def with_guessed_names(cls: type, guesses: tuple[tuple[str, str], ...]) -> type:
+    """Return a subclass that declares these pairs of a documented name and a field.
+
+    The class itself stays as it is, because other scenarios use it. A stored guess may be older
+    than the class, so one whose field is gone, or whose name is taken by now, is left out.
+    """
+    own = _attribute_names(cls)
+    fields = {role: name for role, name in guesses if name in own and is_name_free(cls, role)}
+    if not fields:
+        return cls
+    declared = declaration_of(cls)
+    namespace: dict[str, Any] = {role: property(attrgetter(name)) for role, name in fields.items()}
+    namespace["__contract__"] = declared._replace(
+        fields={**declared.fields, **fields}, properties=(), guessed=tuple(fields)
+    )
+    namespace |= {name: getattr(cls, name) for name in ("__module__", "__qualname__", "__doc__")}
+    # Its name stands for the user's class, so a pickle must say how to derive it.
+    namespace["__reduce__"] = lambda self: (_new_process, (cls, guesses), self.__getstate__())
+    return type(cls.__name__, (cls,), namespace)
+
+
+def _new_process(cls: type, guesses: tuple[tuple[str, str], ...]) -> object:
+    return object.__new__(with_guessed_names(cls, guesses))
+
+
+def _attribute_names(cls: type) -> set[str]:
+    annotated = {name for base in cls.__mro__ for name in getattr(base, "__annotations__", ())}
+    return annotated.union(dir(cls))
 
 
 def _parse_properties(

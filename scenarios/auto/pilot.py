@@ -149,15 +149,21 @@ def run_pilot(scenario: Scenario) -> Pilot:
     )
     leader_role, is_leader_fixed = _find_leader(bare, cluster, end_us)
     return Pilot(
-        time_scale_us=_rounded(max(waits_us, 2 * _ROUND_TRIPS * latency_us, MS)),
-        latency_us=_rounded(latency_us),
+        time_scale_us=round_coarsely(max(waits_us, 2 * _ROUND_TRIPS * latency_us, MS)),
+        latency_us=round_coarsely(latency_us),
         timer_us=timer_us,
         slow_timer_us=slow_timer_us,
         recovery_us=recovery_us,
-        operation_us=_rounded(durations_us[len(durations_us) * 9 // 10] if durations_us else 0),
-        operation_gap_us=_rounded((invocations_us[-1] - invocations_us[0]) // len(invocations_us)),
-        first_operation_us=_rounded(invocations_us[0]),
-        last_operation_us=_rounded(invocations_us[-1]) if end_us >= scenario.duration_us else 0,
+        operation_us=round_coarsely(
+            durations_us[len(durations_us) * 9 // 10] if durations_us else 0
+        ),
+        operation_gap_us=round_coarsely(
+            (invocations_us[-1] - invocations_us[0]) // len(invocations_us)
+        ),
+        first_operation_us=round_coarsely(invocations_us[0]),
+        last_operation_us=round_coarsely(invocations_us[-1])
+        if end_us >= scenario.duration_us
+        else 0,
         leader_role=leader_role,
         client_kinds=client_kinds,
         leader_candidates=frozenset().union(*electing),
@@ -177,7 +183,7 @@ def run_pilot(scenario: Scenario) -> Pilot:
     )
 
 
-def _rounded(us: int) -> int:
+def round_coarsely(us: int) -> int:
     """Round a time to the nearest of `_STEPS` times a power of ten: 1,700 becomes 1,500."""
     if us < _STEPS[0]:
         return us
@@ -454,6 +460,8 @@ def _successor(
 def _leader_role(scenario: Scenario, cluster: Cluster) -> str:
     """Return the only declared role that one node has, or ""."""
     if "leader" in scenario.kinds.logged_roles:  # the pilot may have ended before the election
+        return "leader"
+    if scenario.kinds.infers_leader:
         return "leader"
     if "role" in scenario.kinds.watched and "leader" in scenario.kinds.roles:
         return "leader"

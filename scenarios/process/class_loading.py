@@ -16,11 +16,13 @@ from types import ModuleType
 from typing import Any, get_type_hints
 
 from splitbrain._compat.old_names import TOP_LEVEL_PACKAGES, import_named, new_name
+from splitbrain._compat.pickles import completes_old_pickles
 from splitbrain._runtime.error_attribution import definition, error_location
 from splitbrain._runtime.import_path import extend_import_path
 from splitbrain._runtime.limits import handler_s
 from splitbrain._runtime.loaded_sources import remember_sources
 from splitbrain._runtime.watchdog import TimeUp, call_with_timeout
+from splitbrain.protocols.contract import with_guessed_names
 from splitbrain.protocols.spec import spec_of
 from splitbrain.sim.programs.command.patterns import with_role_field
 from splitbrain.sim.programs.command.watch import with_watched_fields
@@ -31,6 +33,7 @@ _IMPORT_TIMEOUT_FACTOR = 6
 """Import timeout, as a multiple of the handler timeout: a module may load large libraries."""
 
 
+@completes_old_pickles()
 @dataclass(frozen=True, slots=True)
 class Protocol:
     """A lazily imported process class and its description.
@@ -43,6 +46,8 @@ class Protocol:
         logged_roles: The roles for which a scenario gives this command patterns.
         defaults: The parameters that this name implies, as a scenario would write them.
         watched: The keys of ``watch`` that a scenario gives this command.
+        guessed: Pairs of a documented name and the field that a search takes for it.
+        infers_leader: Whether a search takes the server that acknowledges writes for the leader.
     """
 
     name: str
@@ -52,11 +57,15 @@ class Protocol:
     logged_roles: tuple[str, ...] = ()
     defaults: Mapping[str, Any] = field(default_factory=dict, hash=False)
     watched: tuple[str, ...] = ()
+    guessed: tuple[tuple[str, str], ...] = ()
+    infers_leader: bool = False
 
     @property
     def cls(self) -> type:
         """The process class. Raises FieldError if it cannot be imported or is not a process."""
         cls = _import(self.path)
+        if self.guessed:
+            cls = with_guessed_names(cls, self.guessed)
         if self.logged_roles:
             cls = with_role_field(cls, self.logged_roles)
         return with_watched_fields(cls, self.watched) if self.watched else cls

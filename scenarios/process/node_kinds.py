@@ -104,10 +104,17 @@ class Kinds:
     @property
     def roles(self) -> tuple[str, ...]:
         """The names of the roles, such as "leader", by which a fault can select its target node."""
-        string_roles = (role for cls in self.classes for role in _string_roles(cls))
+        string_roles = [role for cls in self.classes for role in _string_roles(cls)]
+        if self.infers_leader:
+            string_roles.append("leader")
         kind_names = {kind.name for kind in self}
         unambiguous = (role for role in string_roles if role not in kind_names)
         return tuple(dict.fromkeys((*self.enum_roles, *unambiguous)))
+
+    @property
+    def infers_leader(self) -> bool:
+        """Whether ``leader`` stands for the server that last acknowledged a write."""
+        return any(kind.protocol.infers_leader for kind in self.each)
 
     @property
     def has_open_roles(self) -> bool:
@@ -259,6 +266,8 @@ def with_seeded_bug(kinds: Kinds, name: object) -> Kinds:
             logged_roles=protocol.logged_roles,
             defaults=protocol.defaults,
             watched=protocol.watched,
+            guessed=protocol.guessed,
+            infers_leader=protocol.infers_leader,
         )
 
     return Kinds(tuple(replace(kind, protocol=variant_of(kind.protocol)) for kind in kinds))

@@ -37,6 +37,8 @@ def broken_rule_fields(run: CheckedRun) -> dict[str, Any]:
     fields: dict[str, Any] = {}
     if monitor.excepted:
         fields["excepted"] = list(monitor.excepted)
+    if monitor.tolerated:
+        fields["tolerated"] = sorted(monitor.tolerated)
     violated = {name for name, result in run.checks if result.verdict == "violated"}
     if _CHECK in violated and (consequences := monitor.consequences()) is not None:
         fields["broken_rules"] = {
@@ -58,6 +60,7 @@ class BrokenRules:
 
     def __init__(self, rows: Iterable[Mapping[str, Any]] = ()) -> None:
         self._excepted: set[str] = set()
+        self._tolerated: set[str] = set()
         self._rules: set[str] = set()
         self._runs = 0
         self._harmed_runs = 0
@@ -71,6 +74,7 @@ class BrokenRules:
     def add(self, row: Mapping[str, Any]) -> None:
         """Add a run. A single run's row needs no ``seed``."""
         self._excepted.update(row.get("excepted", ()))
+        self._tolerated.update(row.get("tolerated", ()))
         if row["verdict"] in ("ok", "unknown"):
             return
         self._has_failure = True
@@ -92,11 +96,21 @@ class BrokenRules:
             return [self._harm(self._first_harmed)]
         if self._runs:
             return self._departure()
-        if self._excepted and not self._has_failure:
+        if self._has_failure:
+            return []
+        remarks = []
+        if self._excepted:
             names = ", ".join(f'"{name}"' for name in sorted(self._excepted))
             text = f"{_CHECK} did not check {names}, which the scenario lists under `except`"
-            return [Remark(text, Kind.LIMIT)]
-        return []
+            remarks.append(Remark(text, Kind.LIMIT))
+        if self._tolerated:
+            names = ", ".join(f'"{name}"' for name in sorted(self._tolerated))
+            text = (
+                f"the servers broke {names}, as a safe variant of Raft may; that is a violation "
+                "only if `@sb.contract` declares the names that were guessed"
+            )
+            remarks.append(Remark(text, Kind.LIMIT))
+        return remarks
 
     def _harm(self, row: Mapping[str, Any]) -> Remark:
         guarantee = row["broken_rules"]["guarantee"]

@@ -48,6 +48,7 @@ from splitbrain.sim.check.replicated_log.state import (
     Step,
     Values,
 )
+from splitbrain.sim.check.replicated_log.tolerated_rules import always_tolerated, is_safe_breach
 from splitbrain.sim.check.result import Obligation, Result, Violated
 from splitbrain.sim.check.step_watchers import add_after_step_callback
 from splitbrain.sim.units import format_duration
@@ -121,6 +122,8 @@ class ReplicatedLogInvariants:
     """Checks the Raft invariants on a cluster's nodes and keeps the first violation.
 
     The rules named in ``excepted`` cannot fail. They still run, because others need their records.
+    If a search has guessed the servers' names, ``tolerated`` collects the rules that were broken in
+    a way that may be safe; see `tolerated_rules`.
     """
 
     def __init__(
@@ -129,6 +132,11 @@ class ReplicatedLogInvariants:
         self.cluster = cluster
         self.rules = tuple(rules)
         self.excepted = tuple(excepted)
+        self.tolerated: set[str] = set()
+        classes = (type(node.process) for node in cluster.nodes.values())
+        self._is_guessed = any(declaration_of(cls).guessed for cls in classes)
+        if self._is_guessed:
+            excepted = [*excepted, *always_tolerated(rules)]
         self.known = ClusterRecord(cluster.non_byzantine_nodes, excepted)
         if not MAJORITY_RULES.isdisjoint(excepted):
             self.rules += (QUORUMS_INTERSECT,)
@@ -282,6 +290,9 @@ class ReplicatedLogInvariants:
     def _record_failure(self, rule: Rule, what: str, step: Step) -> bool:
         """Record that a rule failed, and return whether that ends the check."""
         broken = step.applied_rule or rule
+        if self._is_tolerated(broken, step):
+            self.tolerated.add(broken.name)
+            return False
         if broken.name in self.known.ignored:
             return False
         for name, adapter in self._adapters.items():
@@ -290,7 +301,8 @@ class ReplicatedLogInvariants:
                 why = f"cannot read the state of {name}: {problem}"
                 self._unreadable = _Obstacle(why, NEEDS["compaction"])
                 return True
-        failure = self._build_failure(broken if rule.name in self.excepted else rule, what, step)
+        is_excepted = rule.name in self.known.excepted
+        failure = self._build_failure(broken if is_excepted else rule, what, step)
         if broken.is_guarantee:
             self._failure = self._failure or failure
             self._broken_guarantee = failure._replace(rule=broken)
@@ -305,6 +317,11 @@ class ReplicatedLogInvariants:
         else:
             self._failure = self._failure or failure
         return False
+
+    def _is_tolerated(self, broken: Rule, step: Step) -> bool:
+        if not self._is_guessed or broken.name in self.excepted:
+            return False
+        return broken.name in self.known.excepted or is_safe_breach(broken, step)
 
     def _build_failure(self, rule: Rule, what: str, step: Step) -> _Failure:
         node = step.node.id
@@ -357,7 +374,7 @@ class ReplicatedLogInvariants:
         applicable = max((len(watched.class_rules.rules) for watched in self._watched), default=0)
         # A rule without a source only does bookkeeping, and is not reported as an invariant.
         named = sum(bool(rule.source) for rule in self.rules)
-        left_out = skipped + len(self.excepted)
+        left_out = skipped + len(self.excepted) + len(self.tolerated)
         which = f"all {named - left_out} evaluated" if left_out else "all"
         summary = f"{which} invariants of the replicated log held"
         facts: dict[str, object] = {
@@ -408,7 +425,7 @@ class ReplicatedLogInvariants:
             if rule.name == STATE_MACHINE_SAFETY and not self._has_compared_commits(skipped):
                 obligation = obligation._replace(if_none=_NOT_REPLICATED)
                 instances = 0
-            is_left_out = rule in skipped or rule.name in self.excepted
+            is_left_out = rule in skipped or rule.name in (*self.excepted, *self.tolerated)
             is_evaluated = rule.source and rule in applicable and not is_left_out
             if rule.name == EQUAL_STATES:
                 machines = self._compare_final_states(rule)
@@ -423,9 +440,10 @@ class ReplicatedLogInvariants:
 
     def _has_compared_commits(self, skipped: Collection[Rule]) -> bool:
         """Return whether a commit was checked against another server, or there is no other."""
-        counts_replicas = COMMITTED_ON_MAJORITY not in self.excepted and not any(
-            "members" in rule.needs for rule in skipped
-        )
+        counts_replicas = COMMITTED_ON_MAJORITY not in (
+            *self.excepted,
+            *self.tolerated,
+        ) and not any("members" in rule.needs for rule in skipped)
         return (
             len(self._watched) == 1
             or FOLLOWER_COMMITS.count_in(self.known.tally) > 0

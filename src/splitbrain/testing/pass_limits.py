@@ -25,7 +25,7 @@ from splitbrain.sim.campaign.result_store import Row
 
 _REPORTED_ELSEWHERE = (
     *CAVEAT_FIELDS,
-    *("methods", "unreached_lines", "properties", "excepted"),
+    *("methods", "unreached_lines", "properties", "excepted", "tolerated"),
     *("untested", "nemesis", "optional_operations"),
 )
 """The fields of a row that the plugin reads by itself, or that would decide the test's verdict."""

@@ -14,6 +14,7 @@ A row is one line of ``seeds.jsonl``, with these keys::
     methods                  for each method that the user added to a bundled protocol: null if it
                              ran, and otherwise why it cannot run, or "" if it could have
     excepted                 the rules that ``replicated-log`` left out, if any
+    tolerated                those that it let a class with guessed names break, if any
     broken_rules             if it first failed by a rule that is no guarantee: all such rules that
                              failed, the guarantee that broke later or "", and the flags
                              disjoint_quorums and is_only_failure

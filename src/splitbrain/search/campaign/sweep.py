@@ -68,6 +68,7 @@ ROW_FIELDS = (
         "methods",
         "deaths",
         "excepted",
+        "tolerated",
         "broken_rules",
         "ignored",
         *CAVEAT_FIELDS,
