@@ -96,6 +96,13 @@ def test_the_generated_tests_and_scenario_pass(
 
 
 @pytest.mark.slow
+def test_the_next_command_checks_the_starters_own_properties(splitbrain: Splitbrain) -> None:
+    assert "Next: splitbrain fuzz my_max:MyMax\n" in splitbrain("new", "protocol", "my_max").stderr
+    done = splitbrain("fuzz", "my_max:MyMax", "--num-seeds", "10", "--workers", "1")
+    assert "HOLDS: always[keeps_proposals], eventually-always[all_agree]" in done.stdout
+
+
+@pytest.mark.slow
 @pytest.mark.long
 def test_the_threaded_starter_is_trusted_and_its_tests_pass(
     splitbrain: Splitbrain, folder: Path, environment: dict[str, str], tmp_path_factory

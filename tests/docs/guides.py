@@ -19,6 +19,7 @@ from tests.docs.books import GRPC_EXAMPLE
 from tests.docs.manual import (
     PAGES,
     Command,
+    Edit,
     SavedFile,
     Step,
     check_output,
@@ -83,7 +84,7 @@ def follow(guide: list[Step], home: Path) -> None:
 
 
 def take(step: Step, folder: Path, environment: dict[str, str]) -> None:
-    if isinstance(step, SavedFile):
+    if isinstance(step, SavedFile | Edit):
         step.save(folder)
         return
     if UNTIL_CTRL_C.search(step.text):

@@ -35,6 +35,21 @@ class SavedFile(NamedTuple):
         (folder / self.name).write_text(self.text, encoding="utf-8")
 
 
+class Edit(NamedTuple):
+    """A diff that is marked ``edit=NAME``. It changes one place in a file that was saved before."""
+
+    name: str
+    diff: str
+
+    def save(self, folder: Path) -> None:
+        lines = self.diff.splitlines(keepends=True)
+        old = "".join(line[1:] for line in lines if not line.startswith("+"))
+        new = "".join(line[1:] for line in lines if not line.startswith("-"))
+        text = (folder / self.name).read_text(encoding="utf-8")
+        assert text.count(old) == 1, f"expected once in {self.name}:\n{old}"
+        (folder / self.name).write_text(text.replace(old, new), encoding="utf-8")
+
+
 class Command(NamedTuple):
     """A line for the shell, with its comment, and the output that is shown below it."""
 
@@ -47,7 +62,7 @@ class Command(NamedTuple):
         return self.line.partition(" #")[0].strip()
 
 
-Step = SavedFile | Command
+Step = SavedFile | Edit | Command
 
 
 def blocks(page: str, *languages: str) -> list[str]:
@@ -63,6 +78,8 @@ def steps(page: str) -> list[Step]:
             found.append(Command(" ".join(inline.split()), is_inline=True))
         elif name := info.partition(" file=")[2]:
             found.append(SavedFile(name, block))
+        elif name := info.partition(" edit=")[2]:
+            found.append(Edit(name, block))
         elif info == "python":
             found += [SavedFile("program.py", block), Command("python program.py")]
         elif info in ("", "console"):

@@ -518,6 +518,36 @@ def test_custom_model_rejects_a_read_below_the_maximum(buggy, folder):
 
 
 @pytest.mark.slow
+@covers("docs/tutorial.md", "agreement", "calls_return")
+@pytest.mark.parametrize("name", ["agreement", "calls_return"])
+def test_paxos_property_finds_its_bug(name, folder):
+    save_files("docs/tutorial.md", folder)  # as first shown, the proposer ignores the promises
+    if name == "calls_return":
+        edit(folder / "paxos.py", "ctx.set_timer(timer, after=(100 * sb.MS, 200 * sb.MS))", "")
+        edit(folder / "paxos.py", "always=[agreement], ", "")
+    clear_class_cache()  # another case has had a class of this name
+    (kind,) = sb.campaign("paxos:Paxos", SEEDS, stop_after=1).failures
+    assert name in kind
+
+
+TIMED_LOCK_BUGS = {
+    "one_holder": ("| None = sb.durable(None)", "| None = sb.volatile(None)"),
+    "nobody_waits": ("ctx.set_timer(Rested(), after=REST)", ""),
+}
+
+
+@pytest.mark.slow
+@covers("examples/timed_lock.py", *TIMED_LOCK_BUGS)
+@pytest.mark.parametrize("name", TIMED_LOCK_BUGS)
+def test_timed_lock_property_finds_its_bug(name, folder):
+    shutil.copy(ROOT / "examples/timed_lock.py", folder)
+    edit(folder / "timed_lock.py", *TIMED_LOCK_BUGS[name])
+    clear_class_cache()  # another case has had a class of this name
+    (kind,) = sb.campaign("timed_lock:Lock", seeds=1000, stop_after=1).failures
+    assert name in kind
+
+
+@pytest.mark.slow
 @covers("docs/programs.md", "tickets_are_unique")
 def test_ticket_invariant_finds_the_missing_lock(buggy, folder):
     save_files("docs/programs.md", folder)
@@ -685,22 +715,30 @@ def test_lines_for_a_printed_opinion_show_a_missed_crash(buggy, folder):
 # The templates of `splitbrain new`
 
 
+TEMPLATE_BUGS = {
+    "keeps_proposals": ("sb.durable(0)", "sb.volatile(0)"),
+    "all_agree": ("        ctx.set_timer(t, after=self.interval_us)\n", ""),
+}
+
+
 def new(*arguments):
     result = CliRunner().invoke(main, ["new", *arguments])
     assert result.exit_code == 0, result.output
 
 
 @pytest.mark.slow
-@covers(f"{SKELETON}/check.txt", "keeps_proposals")
-def test_protocol_template_finds_a_volatile_number(folder):
+@covers(f"{SKELETON}/protocol.txt", *TEMPLATE_BUGS)
+@pytest.mark.parametrize("name", TEMPLATE_BUGS)
+def test_protocol_template_finds_a_bug_by_each_property(name, folder):
     new("protocol", "highest")
-    edit(folder / "highest.py", "sb.durable(0)", "sb.volatile(0)")
+    edit(folder / "highest.py", *TEMPLATE_BUGS[name])
+    clear_class_cache()  # another case has had a class of this name
     shown = import_module("test_highest")
-    assert invariant_notes(sb.load("highest.yaml")) == []
+    assert invariant_notes(sb.load("highest:HighestProcess")) == []
     with pytest.raises(AssertionError) as failure:
-        shown.test_no_acknowledged_number_is_lost()
+        shown.test_the_declared_properties_hold()
     (kind,) = failure.traceback[-1].locals["result"].failures
-    assert "keeps_proposals" in kind
+    assert name in kind
 
 
 @pytest.mark.slow

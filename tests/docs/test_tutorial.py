@@ -1,4 +1,4 @@
-"""The tutorial's Hypothesis test finds the bug that the page tells its reader to bring back."""
+"""The steps that the tutorial quotes are in the report. test_guides.py runs its commands."""
 
 from __future__ import annotations
 
@@ -7,27 +7,18 @@ from pathlib import Path
 
 import pytest
 
-from tests.docs.manual import PAGES, blocks, missing_lines, run_pytest, save_files
+from tests.docs.manual import blocks, commands, python, save_files
 
 pytestmark = pytest.mark.slow
 
 
-def test_hypothesis_test_fails_if_nothing_is_resent(tmp_path: Path) -> None:
-    assert "deleting `on_start` from `register_retry.py`" in PAGES["tutorial"]
+def test_report_has_the_quoted_steps_in_their_order(tmp_path: Path) -> None:
     save_files("tutorial", tmp_path)
-    protocol = tmp_path / "register_retry.py"
-    without_timer, deletions = re.subn(r"    def on_start\(.*\n.+\n\n", "", protocol.read_text())
-    assert deletions == 1
-    protocol.write_text(without_timer)
+    line, _ = commands("tutorial")[0]
+    result = python(tmp_path, "-m", "splitbrain", *line.partition("#")[0].split())
+    report = " ".join(result.stdout.split())
 
-    result = run_pytest(
-        tmp_path, "test_protocols.py::test_replicas_converge", "--hypothesis-seed=1"
-    )
-
-    assert "1 failed" in result.stdout, result.stdout
-    message = re.sub(r"(?m)^E {7}", "", result.stdout)
-    (shown,) = blocks("tutorial", "text")
-    headline = shown.splitlines()[0]
-    # The fault and the times depend on Hypothesis's version, so the page promises only the like.
-    assert missing_lines(headline, message) == [], message
-    assert re.search(r"Update\(.*\) from n\d to n\d is dropped", message), message
+    # The page says that the nodes and values may differ.
+    (quoted,) = [text for text in blocks("tutorial", "text") if "receives" in text]
+    parts = [re.escape(part.strip()) for part in re.split("[…\n]", quoted.strip())]
+    assert re.search(re.sub(r"\d+", r"\\d+", ".*".join(parts)), report), result.stdout

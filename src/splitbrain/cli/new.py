@@ -24,6 +24,7 @@ _RESERVED_MODULES = ("grpc_demo", "protocols", "scenarios", "sim", "splitbrain",
 _PUBLIC = ("Announce", "Highest", "Propose")  # the starter's classes that its test imports
 _RESERVED_CLASSES = (
     *_PUBLIC,
+    "Any",
     *("Context", "Fire", "Invoke", "NodeId", "Path", "Receive", "Reply", "Send", "Start"),
 )
 """Class names that the generated process must avoid."""
@@ -147,12 +148,12 @@ def scenario(name: str, folder: Path) -> None:
 def protocol(name: str, folder: Path, force: bool) -> None:
     """Write a starter protocol: NAME.py, test_NAME.py and NAME.yaml.
 
-    NAME must be a Python module name: lower-case words joined by _. Either all three files are
-    written, or none.
+    The class declares its properties, so it can be fuzzed without the scenario. NAME must be a
+    Python module name: lower-case words joined by _. Either all three files are written, or none.
     """
     _check_name(name)
     _write_starter(skeleton(name), folder, force)
-    _print_next_steps(name, folder)
+    _print_next_steps(name, folder, f"splitbrain fuzz {name}:{_class_name(name)}")
 
 
 @with_examples(*_PROGRAM_EXAMPLES)
@@ -294,10 +295,14 @@ def _suggest_name(name: str) -> str:
     return f"; try {words[:60].rstrip('_')}" if words else ""
 
 
+def _class_name(name: str) -> str:
+    cls = "".join(word.capitalize() for word in name.split("_"))
+    return f"{cls}Process" if cls in _RESERVED_CLASSES else cls
+
+
 def skeleton(name: str) -> Mapping[str, str]:
     """Return the contents of the starter files for protocol ``name``, by file name."""
-    cls = "".join(word.capitalize() for word in name.split("_"))
-    cls = f"{cls}Process" if cls in _RESERVED_CLASSES else cls
+    cls = _class_name(name)
     filled = {
         "name": name,
         "class": cls,
