@@ -438,6 +438,11 @@ class Release(NamedTuple):
         """
         return self >= (1, 3)
 
+    @property
+    def guesses_store_names(self) -> bool:
+        """Whether the search of a store guesses its names and its leader, and times its outage."""
+        return self >= (1, 3)
+
 
 def _release_of(version: object) -> Release | None:
     found = _VERSION.fullmatch(str(version))

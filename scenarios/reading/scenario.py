@@ -173,7 +173,6 @@ def read_scenario(raw: Mapping[str, Any], source: Path | None = None) -> Scenari
     _check_names(fields, kinds, values["checks"])
     for key in ("draw", "drawn"):  # only their syntax: paths and values need a valid scenario
         fields.read_optional(key, parse_draw, None)
-    fields.read_optional(FITTED, parse_fitting, None)
     fields.read_optional(CHECK_ORIGINS, parse_origins, None)
     # Decide this here, because a campaign or a replay drops the metrics, and must end alike.
     is_measured = bool(values["metrics"] or values["sometimes"])
@@ -219,6 +218,9 @@ def _read_context(fields: Fields) -> _ParseContext:
     """Parse the sections on which others depend: protocol, nodes, traffic, duration and network."""
     kinds: Kinds | None = fields.read_required("protocol", parse_kinds, EXPECTED)
     kinds, nodes = _read_nodes(fields, kinds)
+    fitting = fields.read_optional(FITTED, parse_fitting, None)
+    if kinds is not None and fitting is not None and fitting.names is not None:
+        kinds = fitting.names.bind(kinds)
     parameters: Any = fields.value.get("parameters") or {}
     if kinds is not None:
         with suppress(FieldError):  # reported when the parameters are parsed

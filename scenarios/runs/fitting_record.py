@@ -26,6 +26,7 @@ from splitbrain.scenarios.runs.family_notes import (
     relaxing_notes,
     unserved_note,
 )
+from splitbrain.scenarios.runs.store_names import StoreNames, name_remarks, parse_store_names
 from splitbrain.sim.check.result import Obligation
 from splitbrain.sim.units import parse_duration
 from splitbrain.sim.validation import FieldError
@@ -49,6 +50,7 @@ class Fitting:
         unserved: Those that never succeed without faults, but are sent.
         has_other_settings: Whether the bounds were written for other settings. Those of a family
             follow a pilot of the class, so only an override makes that true of them.
+        names: What was recognized of such a store's role and log.
     """
 
     defaults: tuple[str, ...] = ()
@@ -58,13 +60,15 @@ class Fitting:
     refused: tuple[str, ...] = ()
     unserved: tuple[str, ...] = ()
     has_other_settings: bool = False
+    names: StoreNames | None = None
 
     def to_value(self) -> dict[str, Any]:
         """Serialize to the value of the key."""
         if self.family is not None:
             commands = {"refused": list(self.refused), "unserved": list(self.unserved)}
             checks = {"own_checks": list(self.own_checks)} if self.has_other_settings else {}
-            return {"family": self.family.value, **commands, **checks}
+            names = {} if self.names is None else {"names": self.names.to_value()}
+            return {"family": self.family.value, **names, **commands, **checks}
         return {
             "defaults": list(self.defaults),
             "time_factor": self.time_factor,
@@ -91,6 +95,7 @@ def parse_fitting(value: object) -> Fitting:
                 family=Family(family),
                 refused=tuple(refused),
                 unserved=tuple(unserved),
+                names=parse_store_names(others["names"]) if "names" in others else None,
                 has_other_settings=own_checks is not None,
             )
     raise FieldError(value, "what splitbrain wrote here", hint="remove this key")
@@ -119,6 +124,8 @@ def fitting_remarks(scenario: Scenario, violated: Iterable[str] = ()) -> Iterato
     checks = {name.partition("[")[0] for name in violated}
     if fitting is not None and fitting.family is not None:
         yield family_remark(scenario, fitting.family, fitting.refused, has_failed=bool(checks))
+        if fitting.names is not None:
+            yield from name_remarks(scenario, fitting.names)
         if fitting.unserved:
             yield Remark(unserved_note(fitting.unserved), Kind.PREMISE)
         if fitting.family is Family.COMMIT and not checks and lacks_no_votes(scenario):

@@ -12,6 +12,7 @@ For a class written from scratch:
 * `families` and `family_choice`: infer its family in a pilot, or say what the user must write.
 * `portable_search`: builds its search from a file in ``portable/``, which `portable_files` reads.
 * `stores`: chooses the commands and checks of a store. `pilots` runs the pilots.
+* `name_guesses`: recognizes a store's role and log under other names.
 * `general`: adapts the search for a class of no family to its operations and fields.
 * `auto_files`: completes a file with ``checks: auto``.
 """

@@ -41,7 +41,8 @@ def read_auto(written: Raw, source: Path | None) -> Scenario:
         changes["release"] = str(max(release_in(given), FIRST_ADAPTED))
     try:
         family = choose_family(changes, path=("checks",))
-        data = portable_data(FAMILY_SEARCHES[family].portable_file, changes)
+        file = FAMILY_SEARCHES[family].portable_file
+        data = portable_data(file, changes, is_search=given.get("nemesis") == AUTO)
     except NoFamilyError as error:
         hint = CheckHints(parse_kinds(given["protocol"]), given).why_auto_is_refused
         raise FieldError(AUTO, "a list of checks", path=error.path, hint=hint) from None

@@ -48,6 +48,11 @@ def measure_scale_us(raw: Raw, changes: Mapping[str, Any], release: Release) -> 
     return max(pilot.time_scale_us, DEFAULT_SCALE_US)
 
 
+def finds_leader(raw: Raw) -> bool:
+    """Return whether ``nemesis: auto`` finds a role at which to aim its faults."""
+    return bool(auto_settings(_read({**raw, "draw": None})).pilot.leader_role)
+
+
 def run_once(raw: Raw) -> RunResult:
     """Run a scenario's base settings. An exception is the run's ``error``."""
     scenario = _read({**raw, "draw": None, "nemesis": None})

@@ -29,8 +29,10 @@ FIRST_ADAPTED = Release(1, 2)
 """The first release whose portable files follow what a pilot shows."""
 
 
-def portable_data(name: str, changes: Mapping[str, Any]) -> Raw:
+def portable_data(name: str, changes: Mapping[str, Any], *, is_search: bool = True) -> Raw:
     """Return the data of the portable file ``name`` for the overrides' ``protocol``, with them.
+
+    Unless ``is_search``, the data completes a file with faults of its own, which gets no guess.
 
     Raises:
         FieldError: If the protocol cannot run with these overrides.
@@ -66,6 +68,9 @@ def portable_data(name: str, changes: Mapping[str, Any]) -> Raw:
         if is_our_mix:  # another command may raise an exception at once
             pilot["traffic"]["mix"] = stores.READS_AND_WRITES
         scale_us = pilots.measure_scale_us(pilot, changes, release)
+        if is_store and release.guesses_store_names:
+            pilot = with_overrides(pilot, pilots.system_changes(pilot, changes, release))
+            scale_us = stores.scale_for_outage_us(pilot, scale_us)
     else:
         scale_us = _given_scale_us(changes["time_scale"])
     raw = at_scale(scale_us)
@@ -85,12 +90,14 @@ def portable_data(name: str, changes: Mapping[str, Any]) -> Raw:
     raw = _with_lasting_faults(raw, may_stay_down, is_limited=assumed.max_failures is not None)
     if not is_store:
         return {**_final_data(raw, changes), FITTED: Fitting(family=family).to_value()}
-    service = stores.observe_service(system, scale_us, is_our_mix=is_our_mix)
+    may_guess = is_search and release.guesses_store_names
+    service = stores.observe_service(system, scale_us, is_our_mix=is_our_mix, may_guess=may_guess)
     raw = stores.with_checks_for(raw, service, crashes_last=assumed.crashes == "stop")
     data = _final_data(raw, changes)
     if is_our_mix:
         data = stores.with_mix(data, service)
-    record = Fitting(family=family, refused=service.refused, unserved=service.unserved)
+    names = service.names if release.guesses_store_names else None
+    record = Fitting(family=family, refused=service.refused, unserved=service.unserved, names=names)
     return {**data, FITTED: record.to_value()}
 
 

@@ -8,9 +8,13 @@ no answer is not spared, and neither is a get or a put: the seeds then fail.
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
+from itertools import pairwise
 from typing import Any, NamedTuple
 
 from splitbrain.protocols.machines import MACHINES
+from splitbrain.protocols.values import SECOND
+from splitbrain.scenarios.auto.pilot import round_coarsely
 from splitbrain.scenarios.checks.failed_operations import has_succeeded, is_refused
 from splitbrain.scenarios.model import split_entry
 from splitbrain.scenarios.process.machines import supports
@@ -18,8 +22,11 @@ from splitbrain.scenarios.process.node_kinds import parse_kinds
 from splitbrain.scenarios.reading.draw_syntax import LASTING_FAULTS
 from splitbrain.scenarios.reading.overrides import with_overrides
 from splitbrain.scenarios.reading.setting_paths import Raw, with_values
+from splitbrain.scenarios.runs.family_notes import Family
+from splitbrain.scenarios.runs.fitting_record import FITTED, Fitting
 from splitbrain.scenarios.runs.result import RunResult
-from splitbrain.scenarios.searches import pilots
+from splitbrain.scenarios.runs.store_names import LOG_CHECK, LeaderSign, StoreNames
+from splitbrain.scenarios.searches import name_guesses, pilots
 from splitbrain.scenarios.traffic.custom_machines import servers_machine
 from splitbrain.sim.check.result import Unknown
 from splitbrain.sim.cluster import OperationRecord
@@ -28,10 +35,11 @@ from splitbrain.sim.units import format_duration, parse_duration
 READS_AND_WRITES = {"get": "50%", "put": "50%"}
 _DEFAULT_MIX = {"get": "50%", "put": "30%", "cas": "10%", "append": "10%"}
 _OPTIONAL_COMMANDS = ("cas", "append")
-_LOG_CHECK = "replicated-log"
 _FIRST_CALL, _END = 5, 60  # the pilot's times, in time scales
 _ALONE = {"clients": 1, "keys": 1, "operations": 16}
 _CONTENDING = {"clients": 4, "keys": 1, "think": "1us", "operations": 8}
+_CRASH_AT_US, _CALLS_END_US, _OUTAGE_END_US = 2 * SECOND, 4 * SECOND, 10 * SECOND
+_USUAL_OUTAGE = 3  # in time scales: a timeout, a second election, and the client's own timeout
 
 
 class Service(NamedTuple):
@@ -42,12 +50,14 @@ class Service(NamedTuple):
         unserved: The other commands that never succeed.
         may_fail: Whether single requests end without success by design, as under contention.
         has_log: Whether ``replicated-log`` can read its fields.
+        names: What was recognized of its role and its log.
     """
 
     refused: tuple[str, ...] = ()
     unserved: tuple[str, ...] = ()
     may_fail: bool = False
     has_log: bool = False
+    names: StoreNames | None = None
 
 
 def chooses_commands(changes: Mapping[str, Any]) -> bool:
@@ -77,12 +87,43 @@ def without_our_commands(raw: Raw, changes: Mapping[str, Any]) -> Raw:
     return with_values(raw, {}, without=["draw.commands", *of_machine])
 
 
-def observe_service(base: Raw, scale_us: int, *, is_our_mix: bool) -> Service:
+def scale_for_outage_us(base: Raw, scale_us: int) -> int:
+    """Return the time scale, or the clients' outage after a crash if that is clearly longer.
+
+    Suppose that a standby takes over after 20 silent ticks, and sends no new type of message. Its
+    timers show only the tick. ``base`` is the data of its search, at the default time scale.
+    """
+    traffic = base.get("traffic")
+    if not traffic or not traffic.keys().isdisjoint(("calls", "also")):
+        return scale_us
+    crash = {"at": format_duration(_CRASH_AT_US), "after": {"sends": "Response"}}
+    changes = {
+        "traffic": {**traffic, "until": format_duration(_CALLS_END_US)},
+        "faults": [{**crash, "crash": "trigger", "optional": True}],
+        "duration": format_duration(_OUTAGE_END_US),
+    }
+    history = pilots.run_once({**base, **changes, "workload": None, "checks": []}).history
+    served = sorted(
+        (call.completed_us or 0, call.invoked_us) for call in history if has_succeeded(call)
+    )
+    waits_us = (  # while a call was open, and none succeeded
+        completed_us - max(previous_us, invoked_us)
+        for (previous_us, _), (completed_us, invoked_us) in pairwise(served)
+        if completed_us > _CRASH_AT_US
+    )
+    outage_us = max(waits_us, default=0)
+    is_long = outage_us > _USUAL_OUTAGE * max(scale_us, pilots.DEFAULT_SCALE_US)
+    return round_coarsely(outage_us) if is_long else scale_us
+
+
+def observe_service(base: Raw, scale_us: int, *, is_our_mix: bool, may_guess: bool) -> Service:
     """Run a store without faults. ``base`` is the data of its search."""
     if not base.get("traffic"):
         return Service()
 
-    def run_with(load: Raw, mix: Mapping[str, str], checks: list[str]) -> RunResult:
+    def run_with(
+        load: Raw, mix: Mapping[str, str], checks: list[str], base: Raw = base
+    ) -> RunResult:
         traffic = {key: value for key, value in base["traffic"].items() if key != "until"}
         # Otherwise a client takes a refused write for one whose duplicate may yet succeed.
         traffic["client"] = {**(traffic.get("client") or {}), "network-duplicates": False}
@@ -96,7 +137,8 @@ def observe_service(base: Raw, scale_us: int, *, is_our_mix: bool) -> Service:
         duration = format_duration(max(_END * scale_us, parse_duration(base["duration"])))
         return pilots.run_once({**base, "traffic": traffic, "checks": checks, "duration": duration})
 
-    calls = _by_command(run_with(_ALONE, READS_AND_WRITES, []))
+    alone = run_with(_ALONE, READS_AND_WRITES, [])
+    calls = _by_command(alone)
     refused = []
     optional_commands = _OPTIONAL_COMMANDS if is_our_mix else ()
     for command in optional_commands:
@@ -110,13 +152,27 @@ def observe_service(base: Raw, scale_us: int, *, is_our_mix: bool) -> Service:
                 calls[command] = own
     unserved = [name for name, of_name in calls.items() if not any(map(has_succeeded, of_name))]
 
-    busy = run_with(_CONTENDING, _with_puts(_DEFAULT_MIX, tuple(refused)), [_LOG_CHECK])
-    results = (result for name, result in busy.checks if name == _LOG_CHECK)
-    has_log = any(not isinstance(result, Unknown) for result in results)
+    names = StoreNames(name_guesses.guess_names(alone) if may_guess else {})
+    counting = _with_names(base, replace(names, leader=LeaderSign.ACKNOWLEDGEMENTS))
+    busy = run_with(_CONTENDING, _with_puts(_DEFAULT_MIX, tuple(refused)), [LOG_CHECK], counting)
+    result = dict(busy.checks).get(LOG_CHECK)
+    has_log = result is not None and not isinstance(result, Unknown)
+    if not has_log:
+        unread = name_guesses.explain_unread_log(busy, result)
+        names = replace(names, unread_log=unread.why, undeclared=unread.undeclared)
+    if may_guess and not pilots.finds_leader(_with_names(base, names)):
+        is_evident = name_guesses.has_acknowledging_leader(busy)
+        names = replace(
+            names, leader=LeaderSign.ACKNOWLEDGEMENTS if is_evident else LeaderSign.NONE
+        )
     traffic = busy.scenario.traffic
     gives_up = traffic is not None and bool(traffic.options.attempts_max)
     may_fail = not unserved and (gives_up or any(map(is_refused, busy.history)))
-    return Service(tuple(refused), tuple(unserved), may_fail, has_log)
+    return Service(tuple(refused), tuple(unserved), may_fail, has_log, names)
+
+
+def _with_names(base: Raw, names: StoreNames) -> Raw:
+    return {**base, FITTED: Fitting(family=Family.STORE, names=names).to_value()}
 
 
 def _by_command(run: RunResult) -> dict[str, list[OperationRecord]]:
@@ -133,7 +189,7 @@ def _is_explicitly_refused(call: OperationRecord) -> bool:
 
 def with_checks_for(raw: Raw, service: Service, *, crashes_last: bool) -> Raw:
     """Choose a store's checks. ``crashes_last`` says that no node ever restarts."""
-    left_out = [] if service.has_log else [_LOG_CHECK]
+    left_out = [] if service.has_log else [LOG_CHECK]
     if service.may_fail:
         raw = with_values(raw, {"checks.progress.may_fail": True})
     if not service.unserved:

@@ -2,12 +2,9 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, NamedTuple
 
-from splitbrain.protocols.clients.messages import Request, Response
-from splitbrain.protocols.machines import is_read_only
 from splitbrain.protocols.standing import role_of as role_of
 from splitbrain.protocols.values import NodeId
 
@@ -46,29 +43,11 @@ class LoggedRoles:
         self.matched.add(role)
 
 
-class Acknowledgements:
-    """The servers that acknowledge writes, in a run that has no role by which to know its leader.
-
-    Attributes:
-        latest: The server that did so last.
-        totals: How often each server did.
-    """
+class InferredLeader:
+    """The node that counts as the leader while none has that role, if the scenario infers one."""
 
     def __init__(self, cluster: Cluster) -> None:
-        self.latest: NodeId | None = None
-        self.totals: Counter[NodeId] = Counter()
-        self._open_writes: set[tuple[NodeId, int, int]] = set()
-
-    def record_send(self, src: NodeId, dst: NodeId, message: object) -> None:
-        """Note a message that a handler has sent."""
-        if isinstance(message, Request) and not is_read_only(message.command):
-            self._open_writes.add((message.client, message.session, message.sequence))
-        elif isinstance(message, Response) and message.outcome.kind == "ok":
-            write = (dst, message.session, message.sequence)
-            if write in self._open_writes:  # any server may repeat the answer later
-                self._open_writes.remove(write)
-                self.latest = src
-                self.totals[src] += 1
+        self.node: NodeId | None = None
 
 
 def nodes_with_role(cluster: Cluster, nodes: Iterable[NodeId], role: str) -> list[NodeId]:
@@ -80,8 +59,8 @@ def nodes_with_role(cluster: Cluster, nodes: Iterable[NodeId], role: str) -> lis
     processes = {name: cluster.nodes[name].process for name in nodes if cluster.nodes[name].up}
     found = [name for name, process in processes.items() if role_of(process) == role]
     if role == "leader" and not found:
-        latest_server = cluster.get_or_create_shared_state(Acknowledgements).latest
-        return [name for name in processes if name == latest_server]
+        inferred = cluster.get_or_create_shared_state(InferredLeader).node
+        return [name for name in processes if name == inferred]
     if role != "leader" or len(found) < 2:
         return found
     logged = cluster.get_or_create_shared_state(LoggedRoles).nodes
