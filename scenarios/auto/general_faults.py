@@ -201,4 +201,4 @@ class GeneralFaults:
 
     def _escape(self) -> int:
         """Draw how many messages of the interrupted step still leave."""
-        return self.draw.choice((1, *range(len(self.load.scenario.nodes) - 1)))
+        return self.draw.choice([1, *range(len(self.load.scenario.nodes) - 1)])

@@ -1,7 +1,10 @@
 """Every tool works on a failure of the general search, with nested arguments and two kinds."""
 
+import gzip
 import json
+import re
 import runpy
+from base64 import b64decode
 
 import pytest
 
@@ -27,7 +30,9 @@ def test_failure_is_replayed_shrunk_explained_viewed_kept_and_fixed(splitbrain, 
     explained = splitbrain("explain", run).stdout
     assert "No seat has two owners" in explained and "Seat(row=" in explained
     assert splitbrain("view", run, "--out", "page.html").exit_code == 0
-    assert "Sold" in (folder / "page.html").read_text(encoding="utf-8")
+    page = (folder / "page.html").read_text(encoding="utf-8")
+    trace = re.search('data-part="trace">([^<]+)', page)[1]
+    assert b'"Seat"' in gzip.decompress(b64decode(trace))
 
     splitbrain("shrink", "campaign", "--workers", 1)
     (minimal,) = (folder / "campaign/minimal").glob("*/minimal.yaml")

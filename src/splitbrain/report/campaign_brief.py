@@ -391,7 +391,7 @@ def not_tried_lines(summary: Summary, *, is_brief: bool = False) -> Iterator[str
     untried = summary.get("auto_nemesis", {}).get("sizes_not_tried", {})
     sizes = {} if summary["failures"] else untried
     if "only" in sizes:
-        nodes = pluralize(*sizes["only"], "node")
+        nodes = pluralize(sizes["only"][0], "node")
         yield f"not tried: any other size than {nodes}; `draw` can vary `nodes`"
     if "dropped" in sizes:
         yield f"not tried: {describe_sizes(*sizes['dropped'])}"
