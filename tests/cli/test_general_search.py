@@ -34,7 +34,7 @@ def test_failure_is_replayed_shrunk_explained_viewed_kept_and_fixed(splitbrain, 
     trace = re.search('data-part="trace">([^<]+)', page)[1]
     assert b'"Seat"' in gzip.decompress(b64decode(trace))
 
-    splitbrain("shrink", "campaign", "--workers", 1)
+    assert "shrunk" in splitbrain("shrink", "campaign").output
     (minimal,) = (folder / "campaign/minimal").glob("*/minimal.yaml")
     assert minimal.read_text().count("invoke: Book") <= 3
     assert splitbrain("run", minimal).exit_code == 1
