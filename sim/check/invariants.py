@@ -410,7 +410,7 @@ class PredicateCheck:
             return ""
         return (
             f"the invariant does not see nodes that are down ({', '.join(down)}); if what they "
-            "have stored counts, read state.durable(node) for each node in state.nodes"
+            "have stored counts, read state.all or state.durable(node), which cover them too"
         )
 
     def _evidence(self, from_us: int, rule: Obligation = INVARIANT) -> Evidence:

@@ -25,9 +25,10 @@ CLAIMS = [
     ("cls", "keys", "function"),
     [
         (CountsDouble, {}, "wins_are_few"),
+        (GivesTwice, {}, "one_owner"),
         (GivesTwice, {"workload": CLAIMS}, "one_owner"),
     ],
-    ids=["a subclass", "a load of the test's own"],
+    ids=["a subclass", "a class of no family", "a load of the test's own"],
 )
 def test_an_example_violates_a_declared_property(cls, keys, function):
     def violates(scenario):

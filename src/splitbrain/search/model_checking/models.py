@@ -11,12 +11,16 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from splitbrain.protocols.spec import spec_of
-from splitbrain.protocols.values import NodeId
+from splitbrain.protocols.values import MS, NodeId
 from splitbrain.scenarios.auto.fault_model import fault_model
+from splitbrain.scenarios.checks.declared_checks import declared_in, with_declared_checks
+from splitbrain.scenarios.class_scenarios import is_from_scratch
 from splitbrain.scenarios.loader import from_value, load_scenario, read_raw
 from splitbrain.scenarios.model import AUTO, Scenario
+from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.process.registry import resolve
 from splitbrain.scenarios.traffic.client_processes import client_process
+from splitbrain.scenarios.traffic.drawn_calls import sample_calls
 from splitbrain.search.model_checking.checks import with_checks
 from splitbrain.search.model_checking.client_calls import (
     traffic_calls_by_client,
@@ -140,9 +144,12 @@ def model_of_protocol(
 
 
 def bare_scenario(path: str, count: int, mistake: str | None = None) -> Scenario:
-    """Build a scenario with ``count`` nodes of a protocol, and no workload or faults."""
+    """Build a scenario with ``count`` nodes of a protocol, and no faults.
+
+    It has a workload only if a class written from scratch declares properties.
+    """
     has_log = set(FIELDS) <= set(spec_of(resolve(path, mistake).cls).fields)
-    raw = {
+    raw: dict[str, Any] = {
         "name": "explored",
         "title": f"{path} alone",
         "protocol": path,
@@ -151,7 +158,27 @@ def bare_scenario(path: str, count: int, mistake: str | None = None) -> Scenario
         "checks": ["replicated-log"] if has_log else [],
         "duration": "1s",
     }
-    return from_value(raw if mistake is None else {**raw, "mistake": mistake})
+    if mistake is not None:
+        raw["mistake"] = mistake
+    scenario = from_value(raw)
+    if not declared_in(scenario.right):
+        return scenario
+    if is_from_scratch(scenario.right.classes[0]):
+        raw["workload"] = _racing_calls(scenario.right)
+    return from_value(with_declared_checks(raw))
+
+
+def _racing_calls(kinds: Kinds) -> list[dict[str, Any]]:
+    """Call each operation at two nodes, which compete with different and with equal arguments."""
+    by_operation: dict[str, list[dict[str, Any]]] = {}
+    for call in sample_calls(kinds, MS):
+        by_operation.setdefault(call["invoke"], []).append(call)
+    calls = []
+    for first, second, *_ in by_operation.values():
+        calls += [first, second]
+        if first.get("with") != second.get("with"):
+            calls.append({**second, "with": first["with"]})
+    return calls
 
 
 def limits(texts: tuple[str, ...]) -> Mapping[str, int]:
