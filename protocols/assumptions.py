@@ -6,6 +6,8 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, fields
 from typing import Any, Literal, TypeVar, get_args
 
+from splitbrain.protocols.timing_use import adds_timing
+
 C = TypeVar("C", bound=type)
 Crashes = Literal["none", "stop", "recover"]
 
@@ -37,6 +39,7 @@ class Assumptions:
         max_fsync: The longest that a slow disk delays an fsync, in µs. With 0, there are no slow
             disks, and no crash is aimed at a file operation.
         resets: Whether the TCP connections of programs may be reset while both ends keep running.
+        early_timers: Whether a timer may fire early, because safety needs no timing.
     """
 
     crashes: Crashes = "recover"
@@ -50,11 +53,12 @@ class Assumptions:
     max_drift: int = 0
     max_fsync: int = 0
     resets: bool = False
+    early_timers: bool = False
 
     def __post_init__(self) -> None:
         if self.crashes not in CRASH_MODELS:
             raise TypeError(f"crashes: expected one of {CRASH_MODELS}, got {self.crashes!r}")
-        for name in ("fifo", "duplicates", "loss", "clock_steps", "resets"):
+        for name in ("fifo", "duplicates", "loss", "clock_steps", "resets", "early_timers"):
             if not isinstance(given := getattr(self, name), bool):
                 raise TypeError(f"{name}: expected True or False, got {given!r}")
         for name, unit in _UNITS.items():
@@ -77,6 +81,7 @@ class Assumptions:
             max_drift=min(self.max_drift, other.max_drift),
             max_fsync=min(self.max_fsync, other.max_fsync),
             resets=self.resets and other.resets,
+            early_timers=self.early_timers and other.early_timers,
         )
 
 
@@ -94,7 +99,8 @@ def assumes(
 
     The default is crash-recovery on an asynchronous network that loses, duplicates and reorders
     messages, with exact clocks. Put this decorator above ``@process``. A subclass inherits what it
-    does not redeclare.
+    does not redeclare, except that one with a timer of its own, or that reads the clock, does not
+    inherit ``early_timers``.
 
     Args:
         needs_back: The nodes without which the properties under ``eventually`` cannot hold, and
@@ -102,8 +108,8 @@ def assumes(
             By default, a minority of each kind may stay down.
         **assumptions: Any of ``crashes`` (``"none"``, ``"stop"`` or ``"recover"``), ``fifo``,
             ``duplicates``, ``loss``, ``max_delay`` (µs), ``max_failures``, ``max_clock_skew`` (µs),
-            ``clock_steps``, ``max_drift`` (ppm), ``max_fsync`` (µs) and ``resets``; see
-            docs/nemesis.md.
+            ``clock_steps``, ``max_drift`` (ppm), ``max_fsync`` (µs), ``resets`` and
+            ``early_timers``; see docs/nemesis.md.
             If a value depends on the protocol's parameters, pass a function that takes the process
             and returns the value.
 
@@ -128,6 +134,8 @@ def assumes(
 
     def declare(cls: C) -> C:
         setattr(cls, "__assumptions__", {**_declared(cls), **assumptions})  # noqa: B010
+        if "early_timers" in assumptions:
+            setattr(cls, "__early_timers_of__", cls)  # noqa: B010
         if needs_back is not None:
             setattr(cls, "__needs_back__", needed)  # noqa: B010
         return cls
@@ -141,7 +149,10 @@ def needed_kinds(classes: Iterable[type]) -> set[str]:
 
 
 def _declared(cls: type) -> Mapping[str, Any]:
-    return getattr(cls, "__assumptions__", {})
+    declared: Mapping[str, Any] = getattr(cls, "__assumptions__", {})
+    if declared.get("early_timers") and adds_timing(cls, getattr(cls, "__early_timers_of__", cls)):
+        return {name: value for name, value in declared.items() if name != "early_timers"}
+    return declared
 
 
 def declares(cls: type, name: str) -> bool:

@@ -359,6 +359,12 @@ class Scenario:
         return None if record is None else tuple(record.get("names", ()))
 
     @property
+    def is_storm(self) -> bool:
+        """Internal. Whether the seed's environment is a storm."""
+        record = (self.raw.get("drawn") or {}).get(ENVIRONMENTS)
+        return record is not None and bool(record.get("is_storm"))
+
+    @property
     def has_optional_faults(self) -> bool:
         """Whether some faults may have no effect: those of a nemesis, or marked ``optional``."""
         generated = self.nemesis is not None or self.from_auto_nemesis

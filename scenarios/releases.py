@@ -422,6 +422,11 @@ class Release(NamedTuple):
         return self >= (1, 2)
 
     @property
+    def draws_storms(self) -> bool:
+        """Whether some seeds of a search for consensus, a store or atomic commit are storms."""
+        return self >= (1, 3)
+
+    @property
     def keeps_size_for_own_code(self) -> bool:
         """Whether a user's test or check gets no small cluster, and has no say in its pilot.
 

@@ -12,6 +12,8 @@ from splitbrain.scenarios.auto.easy_cases import is_fault_free, with_quiet_stret
 from splitbrain.scenarios.auto.environments.faults import EnvironmentFaults
 from splitbrain.scenarios.auto.environments.loads import LoadPlanner
 from splitbrain.scenarios.auto.environments.record import with_environment
+from splitbrain.scenarios.auto.environments.storm_loads import StormLoadPlanner
+from splitbrain.scenarios.auto.environments.storms import Storm, untried_early_timers
 from splitbrain.scenarios.auto.fault_model import FaultModel, fault_model
 from splitbrain.scenarios.auto.faults import (
     FaultPlanner,
@@ -112,6 +114,10 @@ class AutoSettings:
 
     def generate_in(self, environment: Environment, rng: Random) -> dict[str, Any]:
         """Draw a scenario as `generate` does, but with the load and faults of an environment."""
+        if environment.is_storm:
+            if self.model.is_asynchronous:
+                return self._generate_storm(environment, rng)
+            environment = Environment(fixed=environment.fixed)  # no message may be late
         names = []
         settings = self
         if environment.nodes in self.pilot.small_sizes and (
@@ -138,6 +144,21 @@ class AutoSettings:
         if loads.latency:
             raw["link"] = {**link_mapping(raw.get("link")), "latency": loads.latency}
         return with_environment(raw, [*names, *loads.names, *own.names], self.scenario.raw)
+
+    def _generate_storm(self, environment: Environment, rng: Random) -> dict[str, Any]:
+        scenario, scale_us, draw = self.scenario, self.time_scale_us, self._sampler(rng)
+        load = Load(scenario, Needs.of(scenario.checks), draw)
+        loads = StormLoadPlanner(environment, load, self.pilot, scale_us)
+        line = loads.plan()
+        usual = self._draw_faults(load, line, aims_clients=False)
+        usual, _ = self._with_general_faults(usual, load, line, is_only_added=True)
+        lasting: list[Fault] = [fault for fault in usual if _is_lasting_crash(fault)]
+        raw = self._to_value(load, line, lasting, clocks={})
+        storm = Storm(scenario, self.model, line, scale_us, draw.fork("storm"), lasting)
+        raw["faults"] += storm.plan()
+        if loads.latency:
+            raw["link"] = {**link_mapping(raw.get("link")), "latency": loads.latency}
+        return with_environment(raw, [*storm.names, *loads.names], scenario.raw, is_storm=True)
 
     def _sampler(self, rng: Random) -> Sampler:
         pilot, scale_us = self.pilot, self.time_scale_us
@@ -223,6 +244,7 @@ class AutoSettings:
             "not_tried": host.not_tried(),
             "sizes_not_tried": untried_sizes(self.scenario, pilot.small_sizes),
             **({"no_permanent_crash": True} if lacks_permanent_crash(self.scenario, model) else {}),
+            **untried_early_timers(self.scenario, model),
         }
 
     def _variations(self) -> list[str]:
@@ -352,7 +374,7 @@ class AutoNemesis:
         rng = Streams(seed)["auto-nemesis"]
         if as_loaded and (environment := environment_of(base, seed)):
             if not wants_small_clusters(scenario):
-                environment = replace(environment, nodes=None)
+                environment = replace(environment, nodes=None, may_pin_clients=False)
             # An environment's times must suit the protocol, so it ignores a drawn time scale.
             settings = replace(settings, scenario=_with_scale(drawn, base, environment))
             raw = settings.generate_in(environment, rng)

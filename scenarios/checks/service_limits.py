@@ -160,6 +160,12 @@ def has_short_sessions(scenario: Scenario) -> bool:
     return any(_has_short_sessions(process.options) for process in processes)
 
 
+def has_leases(scenario: Scenario) -> bool:
+    """Return whether a server of Raft answers reads on the strength of a lease."""
+    processes = map(scenario.maker(), scenario.nodes) if is_raft(scenario) else ()
+    return any(process.options.reads == "lease" for process in processes)
+
+
 def _has_short_sessions(options: RaftOptions) -> bool:
     return 0 < options.session_lifetime_us < MINUTE
 

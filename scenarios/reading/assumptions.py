@@ -26,6 +26,7 @@ def parse_assumptions(value: object, kinds: Sequence[str]) -> dict[str, Any]:
     parsers: dict[str, Callable[[object], Any]] = {
         "crashes": partial(_parse_crashes, kinds=kinds),
         **dict.fromkeys(("fifo", "duplicates", "loss", "clock_steps", "resets"), parse_flag),
+        "early_timers": parse_flag,
         **dict.fromkeys(("max_clock_skew", "max_fsync"), parse_duration),
         "max_drift": parse_integer,
         "max_delay": _or_unbounded(parse_duration),

@@ -12,6 +12,9 @@ The list has the paths of the settings that no environment may change. Every ove
 so each dimension gives way to the user. This module only chooses;
 :mod:`splitbrain.scenarios.auto.environments` turns the choice into clients and faults, within the
 protocol's assumptions.
+
+A *storm* is an environment of its own, for safety bugs that need a few messages in one order; see
+:mod:`splitbrain.scenarios.auto.environments.storms`.
 """
 
 from __future__ import annotations
@@ -23,19 +26,26 @@ from typing import Literal, TypeVar
 
 from splitbrain.scenarios.checks.service_limits import is_raft
 from splitbrain.scenarios.model import AUTO, ENVIRONMENTS, Scenario
+from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.reading.dealing import dealt, is_fault_free
 from splitbrain.scenarios.reading.setting_paths import Raw, overlap, resolve_path
+from splitbrain.scenarios.runs.family_notes import Family
+from splitbrain.scenarios.runs.fitting_record import fitting_of
 from splitbrain.sim.check.liveness import PROGRESS
 from splitbrain.sim.validation import FieldError
 
 T = TypeVar("T")
-Pace = Literal["steady", "fast", "sparse", "idle"]
+Pace = Literal["steady", "fast", "sparse", "idle", "storm"]
 SlowPart = Literal["none", "disk", "links", "processor"]
 Network = Literal["good", "loss", "reordering", "lost types"]
 
 # A seed has an environment if `seed % _PERIOD` is one of `_SEEDS`. The period shares no factor with
 # those of the easy cases of `nemesis: auto`, so the other seeds still include each of them.
 _PERIOD, _SEEDS = 7, (2, 4, 6)
+# The same for storms, which take precedence. The searches of other families have none.
+_STORM_SEEDS = {Family.STORE: (4, 5, 6), Family.COMMIT: (5, 6), Family.ANY: (4, 5, 6)}
+# Storms are for rare bugs. Common ones show sooner, and in simpler runs, while the decks are dealt.
+_FIRST_STORM = 32
 
 # Each deck is dealt to consecutive seeds with an environment, so a repetition is a weight.
 _LOADS: tuple[Pace, ...] = ("steady", "steady", "fast", "sparse", "idle")
@@ -66,6 +76,9 @@ class Environment:
         nodes: The size of a very small cluster, or None for the size that the search draws.
         has_default_options: Whether the class keeps its defaults, instead of drawn options.
         needs_nemesis: Whether no drawn setting may switch off the nemesis, which applies ``nodes``.
+        has_usual_size: Whether the search's first size replaces the one that the seed has drawn.
+        has_operator: Whether the drawn administrative operations are called.
+        may_pin_clients: Whether each client may stay with one server, which may never serve it.
         fixed: The paths of the settings that the environment must leave as they are.
     """
 
@@ -79,7 +92,15 @@ class Environment:
     nodes: int | None = None
     has_default_options: bool = False
     needs_nemesis: bool = False
+    has_usual_size: bool = False
+    has_operator: bool = True
+    may_pin_clients: bool = False
     fixed: tuple[str, ...] = ()
+
+    @property
+    def is_storm(self) -> bool:
+        """Whether the seed is a storm."""
+        return self.load == "storm"
 
     def may_change(self, *paths: str) -> bool:
         """Return whether none of these settings is fixed, lies in a fixed one or contains one."""
@@ -95,7 +116,13 @@ class Environment:
         sections = {path.partition(".")[0] for path in paths}
         if not self.may_change(*paths):
             return False
-        if "traffic.machine" in paths and self.mostly_reads:  # not every machine has a read
+        if "traffic.machine" in paths and (self.mostly_reads or self.is_storm):  # these need `kv`
+            return True
+        if self.is_storm and ("nemesis" in sections or _is_left_to_storms(paths)):
+            return True
+        if "nodes" in paths and self.has_usual_size:
+            return True
+        if not self.has_operator and any(_is_call_count(path) for path in paths):
             return True
         if sections == {"faults"}:  # the environment has its own, and too many mask each other
             return True
@@ -126,8 +153,12 @@ def fixed_paths(scenario: Scenario) -> tuple[str, ...] | None:
 
 def environment_of(scenario: Scenario, seed: int) -> Environment | None:
     """Return the environment of a seed, or None if that seed is left to the aimed cases."""
+    if is_fault_free(seed) or (fixed := fixed_paths(scenario)) is None:
+        return None
     block, position = divmod(seed, _PERIOD)
-    if position not in _SEEDS or is_fault_free(seed) or (fixed := fixed_paths(scenario)) is None:
+    if seed >= _FIRST_STORM and position in (storms := _storm_seeds(scenario)):
+        return _storm(block * len(storms) + storms.index(position), fixed)
+    if position not in _SEEDS:
         return None
     number = block * len(_SEEDS) + _SEEDS.index(position) + 1
 
@@ -151,6 +182,47 @@ def environment_of(scenario: Scenario, seed: int) -> Environment | None:
         needs_nemesis=is_small_detector and scenario.release.keeps_size_for_own_code,
         fixed=fixed,
     )
+
+
+def has_storms(scenario: Scenario) -> bool:
+    """Return whether some seeds of a search are storms, if the assumptions allow late messages."""
+    return bool(_storm_seeds(scenario))
+
+
+def _storm_seeds(scenario: Scenario) -> tuple[int, ...]:
+    fixed = fixed_paths(scenario)
+    if not scenario.release.draws_storms or fixed is None or "faults" in fixed:
+        return ()
+    if (fitting := fitting_of(scenario)) is not None and fitting.family is not None:
+        return _STORM_SEEDS.get(fitting.family, ())
+    if any(under_test(cls).family == "two-phase-commit" for cls in scenario.kinds.classes):
+        return _STORM_SEEDS[Family.COMMIT]
+    return _STORM_SEEDS[Family.STORE] if scenario.traffic is not None else ()
+
+
+def _storm(number: int, fixed: tuple[str, ...]) -> Environment:
+    def is_one_in(count: int, name: str) -> bool:
+        return dealt(f"storm/{name}", count, number) == 0
+
+    return Environment(
+        load="storm",
+        one_key=True,
+        has_fast_links=True,  # the storm adds a latency that ends with it
+        has_usual_size=not is_one_in(3, "size"),
+        has_default_options=is_one_in(5, "options"),
+        has_operator=is_one_in(4, "operator"),
+        may_pin_clients=is_one_in(3, "clients"),
+        fixed=fixed,
+    )
+
+
+def _is_left_to_storms(paths: Sequence[str]) -> bool:
+    """Return whether an entry draws only the latency, or clients that give up."""
+    return [*paths] == ["link.latency"] or "traffic.client.deadline" in paths
+
+
+def _is_call_count(path: str) -> bool:
+    return path.startswith("workload.") and path.endswith(".times")
 
 
 def describe_environment(names: Sequence[str]) -> str:

@@ -505,7 +505,7 @@ def _assumptions() -> Schema:
     keys: dict[str, Schema] = {
         "crashes": _any(model, {"type": "object", "additionalProperties": model}),
         **{key: {"type": "boolean"} for key in ("fifo", "duplicates", "loss", "clock_steps")},
-        "resets": {"type": "boolean"},
+        **{key: {"type": "boolean"} for key in ("resets", "early_timers")},
         **{key: _ref("duration") for key in ("max_clock_skew", "max_fsync")},
         "max_drift": _integer(0),
         "max_delay": _any(_ref("duration"), {"type": "null"}),

@@ -78,6 +78,11 @@ class Conclusion:
         return tuple(Notes(self.run, self.outcomes).remarks())
 
     @property
+    def on_early_timers(self) -> str:
+        """The note that says that the violation needs an early timer, or ""."""
+        return Notes(self.run, self.outcomes).on_early_timers
+
+    @property
     def has_recovered(self) -> bool:
         """Whether ``recovers`` demanded service after a fault, and got all of it."""
         return Notes(self.run, self.outcomes).has_recovered()

@@ -13,6 +13,7 @@ from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.verdict.simulator import Simulator
 
 Name = Literal[
+    "early-timers",
     "recovery",
     "relapse",
     "late-transactions",

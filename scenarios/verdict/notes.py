@@ -102,6 +102,12 @@ class Notes:
             return late.text
         return late.caveat.text if late.caveat else ""
 
+    @property
+    def on_early_timers(self) -> str:
+        """The sentence that says that a violation needs an early timer, if a rerun has shown it."""
+        remarks = self._outcomes.get("early-timers", NOT_OWED).remarks
+        return str(remarks[0]) if remarks and is_violated(self._run) else ""
+
     def is_recovery_untested(self) -> bool:
         """Return whether nothing has succeeded since the faults, nor in a late transaction."""
         return not self.late_summary and self._lacks_late_success()
@@ -117,7 +123,7 @@ class Notes:
         if unmet.replacement is not None:
             return [_Note(unmet.text, kind=Kind.PREMISE)]
         if self._has_finding():
-            return []
+            return [_Note(self.on_early_timers, kind=Kind.PREMISE)] if self.on_early_timers else []
         if self.late_summary:
             notes = self._on_late_transactions(only_caveats)
         else:

@@ -7,6 +7,7 @@ from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.verdict.bound_control import BoundControl, DeadlineControl
 from splitbrain.scenarios.verdict.bundled_control import BundledControl
 from splitbrain.scenarios.verdict.conclusion import Conclusion, check_with
+from splitbrain.scenarios.verdict.early_timers import EarlyTimers
 from splitbrain.scenarios.verdict.experiment import Experiment
 from splitbrain.scenarios.verdict.late_detection import LongerRun
 from splitbrain.scenarios.verdict.overdue_progress import OverdueProgress
@@ -18,6 +19,7 @@ from splitbrain.scenarios.verdict.suppositions import Suppositions
 from splitbrain.scenarios.verdict.transaction_probe import TransactionProbe
 
 EXPERIMENTS: tuple[type[Experiment], ...] = (
+    EarlyTimers,  # Does a storm also fail if its timers fire on time?
     RecoveryProbe,  # Does each type of operation succeed again?
     RelapseProbe,  # Do the types that were failing at the end come back?
     TransactionProbe,  # Can two-phase commit still read and write every key, and then rest?

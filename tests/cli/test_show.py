@@ -55,6 +55,7 @@ def test_json_has_the_assumptions(splitbrain: Splitbrain) -> None:
         "max_failures": None,
         **{"max_clock_skew_us": 0, "clock_steps": False, "max_drift": 0, "max_fsync_us": 0},
         "resets": False,
+        "early_timers": False,
     }
 
 

@@ -12,6 +12,7 @@ Source: hashicorp/raft #549 and #613.
 from __future__ import annotations
 
 from splitbrain.protocols.api import Context, NodeId, durable, on_timer, process, timer
+from splitbrain.protocols.assumptions import assumes
 from splitbrain.protocols.clients.messages import Request
 from splitbrain.protocols.consensus.raft.messages import AppendEntries
 from splitbrain.protocols.consensus.raft.server import RaftServer
@@ -23,6 +24,7 @@ class CommitCheckpointDue:
     """Timer for storing a commit index that no write to the log has carried to the disk."""
 
 
+@assumes(early_timers=True)  # its timer only decides when a checkpoint is stored
 @process(clock=True)
 class CommitCheckpointRaft(RaftServer):
     """A Raft server that recovers its committed state without waiting for a leader."""

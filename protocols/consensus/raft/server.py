@@ -29,6 +29,7 @@ How to run it
 from __future__ import annotations
 
 from splitbrain.protocols.api import Context, NodeId, on, on_operation, process
+from splitbrain.protocols.assumptions import assumes
 from splitbrain.protocols.client import ok
 from splitbrain.protocols.consensus.raft.admin import (
     Admin,
@@ -60,6 +61,7 @@ from splitbrain.protocols.consensus.raft.transfer import Transferring
 __all__ = ["RaftServer", "Role", "scenario_start"]
 
 
+@assumes(early_timers=lambda self: self.options.reads != "lease")
 @process(clock=True)
 class RaftServer(
     # Extensions, with their sections in the dissertation. Each overrides the rules that it changes

@@ -87,6 +87,8 @@ def _failures(failures: Sequence[Mapping[str, Any]]) -> Iterator[str]:
             yield from (f"  at {place}" for place in failure.get("traceback", ())[-3:])
         if "environment" in failure:
             yield f"  {describe_environment(failure['environment'])}"
+        if "early_timers" in failure:
+            yield f"  {failure['early_timers']}"
         if "drawn" in failure:
             yield f"  seed {failure['seeds'][0]} drew: {format_settings(failure['drawn'])}"
         yield f"  repeat: {failure['run']}"

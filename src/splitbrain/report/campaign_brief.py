@@ -57,6 +57,10 @@ _FAULT_NOUNS: Mapping[str, tuple[str, ...]] = {
     "clock_drift": ("clock drift",),
 }
 # The word by which the "not tried" line names a kind of fault, if it is not the kind's own name.
+_HOW_TO_ALLOW_EARLY_TIMERS = {
+    "class": "declare @sb.assumes(early_timers=True)",
+    "scenario": "pass --set assumptions.early_timers=true",
+}
 _NOT_TRIED = {"clock-drift": "drift", "slow-disk": "disk", "crash-in-write": "disk"}
 _CLOCK_FAULTS = ("clock_offset", "clock_step", "clock_drift")
 _TRIED_BY = {
@@ -298,6 +302,8 @@ def _story(failure: Summary, said: str = "") -> Iterator[str]:
             yield from wrapped(f"at {place}", "  ")
     if "environment" in failure:
         yield from wrapped(describe_environment(failure["environment"]), "  ")
+    if "early_timers" in failure:
+        yield from wrapped(failure["early_timers"], "  ")
 
 
 def _failure_kinds(failures: Sequence[Summary]) -> Iterator[str]:
@@ -388,6 +394,11 @@ def not_tried_lines(summary: Summary, *, is_brief: bool = False) -> Iterator[str
         yield f"not tried: {what} faults{advice}"
     if summary.get("auto_nemesis", {}).get("no_permanent_crash") and not summary["failures"]:
         yield f"not tried: {NO_PERMANENT_CRASH}"
+    if (where := summary.get("auto_nemesis", {}).get("no_early_timers")) and not summary[
+        "failures"
+    ]:
+        advice = _HOW_TO_ALLOW_EARLY_TIMERS[where]
+        yield f"not tried: early timers; if safety needs no timing, {advice}"
     untried = summary.get("auto_nemesis", {}).get("sizes_not_tried", {})
     sizes = {} if summary["failures"] else untried
     if "only" in sizes:

@@ -29,6 +29,8 @@ A row is one line of ``seeds.jsonl``, with these keys::
     vacuous                  true if the run was unknown only for lack of activity
     is_fault_free            true if ``nemesis: auto`` left this seed without faults
     environment              if the seed drew one, what is unusual about it, in words
+    is_storm                 true if that environment is a storm
+    early_timers             the note that the failure needs an early timer, if a rerun shows it
     spans_crash, reads_back  if a node recovered after a success: whether a later operation
                              succeeded, and whether one returned earlier data
     warnings                 each with category and message, and module and line if known;

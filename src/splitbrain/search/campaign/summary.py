@@ -199,7 +199,7 @@ class _Totals:
 # -- failures -----------------------------------------------------------------------------------
 
 
-_DRAWS = ("drawn", "environment")
+_DRAWS = ("drawn", "environment", "early_timers")
 
 
 def _draws_of(row: Row) -> Row:

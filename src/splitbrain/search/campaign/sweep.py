@@ -74,6 +74,8 @@ ROW_FIELDS = (
         *CAVEAT_FIELDS,
         "is_fault_free",
         "environment",
+        "is_storm",
+        "early_timers",
         "evaluated",
         "nemesis",
         "vacuous",

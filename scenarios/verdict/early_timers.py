@@ -1,0 +1,54 @@
+"""Finds out whether a storm's failure needs the timers that it fired early.
+
+Suppose that a class with a lease declares ``early_timers``, although its safety rests on timing. A
+storm then convicts it, and its author should learn that the declaration may be what is wrong.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from functools import partial
+from typing import Self
+
+from splitbrain._runtime.remarks import Kind, Remark
+from splitbrain.scenarios.process.class_under_test import under_test
+from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.scenarios.verdict.conclusion import check_with
+from splitbrain.scenarios.verdict.experiment import Experiment, Outcome, is_violated
+from splitbrain.scenarios.verdict.simulator import Simulator
+from splitbrain.sim.faults.faults import Fault, Fire
+from splitbrain.sim.faults.plan import Plan
+
+_FINDING = "this run needs an early timer: without those, the same seed does not fail"
+_ADVICE = "if safety rests on timing, as with a lease, declare @sb.assumes(early_timers=False)"
+
+
+class EarlyTimers(Experiment):
+    """Runs a violated seed again without the early timers that a search has drawn."""
+
+    name = "early-timers"
+
+    @classmethod
+    def owed_by(cls, run: RunResult) -> Self | None:
+        """Return the experiment if such a timer has fired, and a check is violated."""
+        if not (is_violated(run) and run.scenario.has_generated_faults):
+            return None
+        return (
+            cls() if any(_is_drawn(one.fault) and one.acted for one in run.fault_records) else None
+        )
+
+    def perform(self, run: RunResult, simulator: Simulator) -> Outcome:
+        """Run the seed with its other faults."""
+        if not simulator.supposes:
+            return self.skip("only the verdict is of interest")
+        others = Plan(tuple(fault for fault in run.plan if not _is_drawn(fault)))
+        scenario = replace(run.scenario, faults=others)
+        if is_violated(simulator.run_variant(scenario, run.seed, check=partial(check_with, ()))):
+            return Outcome("the seed also fails without them")
+        is_own = any(under_test(cls).own_classes for cls in scenario.kinds.classes)
+        advice = _ADVICE if is_own and "early_timers" not in scenario.assumptions else ""
+        return Outcome(_FINDING, remarks=(Remark(_FINDING, Kind.PREMISE, advice=advice),))
+
+
+def _is_drawn(fault: Fault) -> bool:
+    return isinstance(fault, Fire) and fault.optional
