@@ -79,7 +79,8 @@ def parse_store_names(value: object) -> StoreNames:
             and all(name in STATE_ROLES for name in (*guessed, *undeclared))
             and all(isinstance(own, str) for own in guessed.values())
         ):
-            return StoreNames(guessed, LeaderSign(leader), unread_log, tuple(undeclared))
+            fields = {str(name): str(own) for name, own in guessed.items()}
+            return StoreNames(fields, LeaderSign(leader), unread_log, tuple(undeclared))
     raise FieldError(value, "what splitbrain wrote here", hint="remove this key")
 
 

@@ -425,7 +425,7 @@ class ReplicatedLogInvariants:
             if rule.name == STATE_MACHINE_SAFETY and not self._has_compared_commits(skipped):
                 obligation = obligation._replace(if_none=_NOT_REPLICATED)
                 instances = 0
-            is_left_out = rule in skipped or rule.name in (*self.excepted, *self.tolerated)
+            is_left_out = rule in skipped or self._is_waived(rule.name)
             is_evaluated = rule.source and rule in applicable and not is_left_out
             if rule.name == EQUAL_STATES:
                 machines = self._compare_final_states(rule)
@@ -438,12 +438,14 @@ class ReplicatedLogInvariants:
             obligations[rule] = obligation
         return obligations
 
+    def _is_waived(self, name: str) -> bool:
+        return name in self.excepted or name in self.tolerated
+
     def _has_compared_commits(self, skipped: Collection[Rule]) -> bool:
         """Return whether a commit was checked against another server, or there is no other."""
-        counts_replicas = COMMITTED_ON_MAJORITY not in (
-            *self.excepted,
-            *self.tolerated,
-        ) and not any("members" in rule.needs for rule in skipped)
+        counts_replicas = not self._is_waived(COMMITTED_ON_MAJORITY) and not any(
+            "members" in rule.needs for rule in skipped
+        )
         return (
             len(self._watched) == 1
             or FOLLOWER_COMMITS.count_in(self.known.tally) > 0
