@@ -158,10 +158,7 @@ def alternative_for(name: str) -> Alternative:
         resolve(name)
     except FieldError as error:
         return _for_non_protocol(name, error.hint)
-    return Alternative(
-        f"any other protocol needs a scenario file with `protocol: {name}`, its workload and "
-        "its checks; for a file to adapt, generate an example"
-    )
+    return Alternative("to start a protocol, generate an example")
 
 
 def _for_estimator(name: str) -> Alternative:

@@ -311,15 +311,11 @@ def test_error_for_another_class_shows_a_command_that_works(splitbrain, name, te
 
 
 @pytest.mark.slow
-def test_error_for_a_new_protocol_leads_to_a_scenario_file(splitbrain):
-    [generate] = printed_commands(splitbrain("fuzz", "ideas:Idle").stderr)
-    assert splitbrain(*generate).exit_code == 0
-    try:
-        [fuzz] = printed_commands(splitbrain("fuzz", "example:Example").stderr)
-        assert fuzz == ["fuzz", "example.yaml"]
-        assert splitbrain(*fuzz, *ONE_SEED).exit_code == 0
-    finally:
-        sys.modules.pop("example", None)
+def test_error_for_a_class_without_properties_leads_to_its_scenario_file(splitbrain, folder):
+    refused = splitbrain("fuzz", "ideas:Idle").stderr
+    assert "@sb.contract(always=" in refused and not printed_commands(refused)
+    (folder / "idle.yaml").write_text("{protocol: 'ideas:Idle', nodes: 3, duration: 1s}")
+    assert printed_commands(splitbrain("fuzz", "ideas:Idle").stderr) == [["fuzz", "idle.yaml"]]
 
 
 @pytest.mark.slow
