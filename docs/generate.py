@@ -36,7 +36,8 @@ DOCS = Path(__file__).resolve().parent
 
 def assumption_table() -> str:
     def row(label: str, model: Assumptions) -> tuple[str, str, str]:
-        return label, describe_crashes(model), describe_network(model)
+        timers = ", early timers" if model.early_timers else ""
+        return label, describe_crashes(model) + timers, describe_network(model)
 
     rows = []
     for name, protocol in sorted(PROTOCOLS.items()):

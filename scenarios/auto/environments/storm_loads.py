@@ -85,7 +85,12 @@ class StormLoadPlanner(LoadPlanner):
         is_drawn = is_general_search(load.scenario) and self.environment.may_change("workload")
         if is_drawn and load.draw.chance(_SHARE_COLLIDING):
             self._collide_first_calls(start_us)
-        return self._timeline(start_us, start_us + self._one_of(*_LENGTHS), start_us)
+        length_us = self._one_of(*_LENGTHS)
+        if not is_general_search(load.scenario):
+            # Most transactions abort in a storm. Those after it show what the others have left.
+            span_us = (load.last_us or start_us) - start_us
+            length_us = min(length_us, load.draw.time(span_us * load.draw.choice((0.4, 0.7))))
+        return self._timeline(start_us, start_us + length_us, start_us)
 
     def _collide_first_calls(self, start_us: int) -> None:
         """Move each node's first call to the start. A protocol may decide once, and at once."""
