@@ -73,8 +73,11 @@ def wants_small_clusters(scenario: Scenario) -> bool:
 
 
 def for_property_test(scenario: Scenario) -> Scenario:
-    """Switch off the small clusters, unless the test asks for them. Its body may name any node."""
-    if not (scenario.release.keeps_size_for_own_code and possible_sizes(scenario)):
+    """Switch off the small clusters, unless the test asks for them. Its body may name any node.
+
+    That also keeps pinned clients from its storms, since the body may expect an answer.
+    """
+    if not (scenario.release.keeps_size_for_own_code and fixed_paths(scenario) is not None):
         return scenario
     draw = {SMALL_CLUSTERS: False, **scenario.raw["draw"]}
     return replace(scenario, raw={**scenario.raw, "draw": draw})

@@ -11,11 +11,13 @@ from splitbrain.scenarios.auto.timeline import (
     load_after_faults_us,
     quiet_period_us,
 )
+from splitbrain.scenarios.process.class_loading import invariant_of, is_bundled_protocol
 from splitbrain.scenarios.runs.fitting_record import fitting_of, is_general_search
 from splitbrain.scenarios.traffic.generators import KvGenerator
 from splitbrain.sim.units import format_duration
 
 _LENGTHS = (12, 18)  # in time scales
+_AWAITED_PROPERTIES = ("eventually-always", "finally")
 _SHARE_COLLIDING = 0.7  # of the general search's storms
 
 
@@ -59,7 +61,7 @@ class StormLoadPlanner(LoadPlanner):
         self._vary_clients()
         if "clients" in load.traffic_changes:  # more would make the history costly to check
             load.traffic_changes["clients"] = load.draw.choice((2, 3, 3, 5))
-        if environment.may_pin_clients and environment.may_change("traffic.pinned", "checks"):
+        if self._may_pin_clients:
             load.traffic_changes["pinned"] = True
             self.names.append("pinned clients")
         heal_us = load.first_us + self._one_of(*_LENGTHS)
@@ -68,6 +70,15 @@ class StormLoadPlanner(LoadPlanner):
         until_us = max(heal_us, load.scenario.last_planned_end_us) + tail_us
         load.stop_traffic(until_us)
         return self._timeline(0, heal_us, until_us)
+
+    @property
+    def _may_pin_clients(self) -> bool:
+        """Whether the seed drew that, and no property of the user's may wait for their answers."""
+        environment, checks = self.environment, self.load.scenario.checks
+        awaited = (one.parameters["that"] for one in checks if one.id in _AWAITED_PROPERTIES)
+        if not (environment.may_pin_clients and environment.may_change("traffic.pinned", "checks")):
+            return False
+        return all(is_bundled_protocol(invariant_of(one)) for one in awaited)
 
     def _prefer_appends(self) -> None:
         """Let the writes append, so that any later read shows a lost or a repeated one."""

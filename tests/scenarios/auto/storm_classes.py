@@ -2,6 +2,7 @@
 
 import splitbrain as sb
 from splitbrain.protocols.consensus.raft.server import RaftServer
+from tests.scenarios.searches.scratch_protocols import FirstNodeStore
 
 
 @sb.operation
@@ -94,6 +95,15 @@ class AlwaysGrants(ClaimsNoTiming):
 @sb.assumes(early_timers=False)
 class AdmitsTiming(TimerLease):
     """Says that its safety rests on timing."""
+
+
+def calls_return(state):
+    return all(call.outcome is not None for call in state.operations)
+
+
+@sb.contract(eventually=[calls_return])
+class AnswersEveryCall(FirstNodeStore):
+    """Keeps its promise, but only to clients that find the first node."""
 
 
 # -- subclasses of Raft ---------------------------------------------------------------------------

@@ -11,6 +11,7 @@ from splitbrain.protocols.assumptions import assumptions_of
 from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.report.campaign import report
 from splitbrain.report.campaign_brief import brief_report, not_tried_lines
+from splitbrain.scenarios.auto.small_clusters import for_property_test
 from splitbrain.scenarios.changed_settings import changed_settings
 from splitbrain.scenarios.reading.environments import environment_of
 from splitbrain.search.campaign.tally import evidence_fields
@@ -97,6 +98,23 @@ def test_storms_demand_no_service_while_they_last_nor_for_pinned_clients():
         assert ("progress" not in checks) == one.traffic.pinned
         assert (checks["recovers"].get("bound_us") == -1) == one.traffic.pinned
     assert {one.traffic.pinned for one in raft_storms()} == {False, True}
+
+
+def test_clients_are_not_pinned_if_a_user_may_wait_for_their_answers():
+    def has_pinned_clients(scenario):
+        return any(scenario.for_seed(seed).traffic.pinned for seed in storm_seeds(scenario, 6))
+
+    store = sb.load(FirstNodeStore, nodes=3)
+    assert has_pinned_clients(store)
+    assert not has_pinned_clients(for_property_test(store))
+    assert not has_pinned_clients(sb.load(classes.AnswersEveryCall))
+
+
+def test_storms_let_some_transactions_commit():
+    scenario = sb.load("benchmarks.changes.scratch.presumed_commit:PresumedCommit")
+    assert all(
+        sb.run(scenario, seed=seed, trace=False).passed for seed in storm_seeds(scenario, 12)
+    )
 
 
 def test_storms_keep_the_overrides():
