@@ -3,6 +3,7 @@
     python -m benchmarks property_tests
     python -m benchmarks.property_tests votes-twice aborts-in-doubt
     python -m benchmarks.property_tests --shrink-every 6     # shrink only a sample of the failures
+    python -m benchmarks.property_tests --release 1.2        # draw as that release did
 
 Each test has Hypothesis's default of 100 examples, and a Hypothesis seed that depends on the bug's
 name. The time to find includes loading the scenario and its pilot run. The time to shrink includes
@@ -40,14 +41,14 @@ class Outcome(NamedTuple):
     shrink_s: float | None
 
 
-def measure(scenario: str, bug: str, shrinks: bool) -> Outcome:
-    """Run the three-line test with one seeded bug."""
+def measure(scenario: str, bug: str, shrinks: bool, **changes: Any) -> Outcome:
+    """Run the three-line test with one seeded bug, and with ``changes`` to its scenario."""
     examples, began = 0, time.process_time()
     failed_at: float | None = None
 
     @seed(crc32(bug.encode()))
     @settings(max_examples=100, database=None, phases=tuple(Phase) if shrinks else [Phase.generate])
-    @given(scenarios(scenario, mistake=bug))
+    @given(scenarios(scenario, mistake=bug, **changes))
     def test(example: dict[str, Any]) -> None:
         nonlocal examples, failed_at
         examples += failed_at is None
@@ -66,13 +67,13 @@ def measure(scenario: str, bug: str, shrinks: bool) -> Outcome:
     return Outcome(scenario, bug, False, examples, time.process_time() - began, None)
 
 
-def outcomes(only: Sequence[str], shrink_every: int = 1) -> Iterator[Outcome]:
+def outcomes(only: Sequence[str], shrink_every: int = 1, **changes: Any) -> Iterator[Outcome]:
     """Measure the given bugs, or all. Phi accrual shares the bugs and the scenario of heartbeat."""
     for core in CORE_PROTOCOLS:
         if core.name != "phi-accrual":
             bugs = [bug for bug in seeded_bugs_for(core.name) if not only or bug in only]
             for index, bug in enumerate(bugs):
-                yield measure(core.fuzz, bug, index % shrink_every == 0)
+                yield measure(core.fuzz, bug, index % shrink_every == 0, **changes)
 
 
 def summary(results: Sequence[Outcome]) -> list[Measurement]:
@@ -104,8 +105,10 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("bugs", nargs="*", help="seeded bugs of the core protocols (default: all)")
     parser.add_argument("--shrink-every", type=int, default=1, metavar="N")
+    parser.add_argument("--release", help="draw as that release did, such as 1.2")
     options, results = parser.parse_args(), []
-    for one in outcomes(options.bugs, options.shrink_every):
+    changes = {"release": options.release} if options.release else {}
+    for one in outcomes(options.bugs, options.shrink_every, **changes):
         results.append(one)
         verdict = "found" if one.found else "MISSED"
         shrinking = "" if one.shrink_s is None else f", {one.shrink_s:.1f} s to shrink"

@@ -2,9 +2,10 @@
 
     python -m benchmarks changes
     python -m benchmarks.changes LearnersNeverVote BeatsAtStart    # a line for each class
+    python -m benchmarks.changes --rates scratch --release 1.2     # only the rates of the bugs
 
-A broken class runs until its first violation. Most classes also run in a scenario that is aimed at
-them. All labels are model-labelled.
+A broken class runs until its first violation, and then again for its `rates`. Most classes also run
+in a scenario that is aimed at them. All labels are model-labelled.
 """
 
 from __future__ import annotations
@@ -17,6 +18,7 @@ from typing import NamedTuple
 import splitbrain as sb
 from benchmarks import Measurement
 from benchmarks.changes.cases import Case, read_cases, read_protocol_cases
+from benchmarks.changes.rates import measure_rates
 
 SEEDS = {"broken": 300, "correct": 100}
 SMOKE = ("UnlocksOnlyOnCommit", "ResendsCommitsSooner")  # a broken class and a correct one
@@ -103,5 +105,8 @@ def run(smoke: bool) -> list[Measurement]:
     cases = all_cases()
     if smoke:
         by_name = {case.name: case for case in cases}
-        return summary([measure(by_name[name], 1) for name in SMOKE])
-    return summary([measure(case, SEEDS[case.label]) for case in cases])
+        rates = measure_rates(by_name[SMOKE[0]], seconds=0)
+        return [*summary([measure(by_name[name], 1) for name in SMOKE]), rates.to_measurement()]
+    rows = summary([measure(case, SEEDS[case.label]) for case in cases])
+    bugs = [case for case in cases if case.label == "broken"]
+    return rows + [measure_rates(case).to_measurement() for case in bugs]
