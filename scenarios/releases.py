@@ -448,6 +448,11 @@ class Release(NamedTuple):
         """Whether the search of a store guesses its names and its leader, and times its outage."""
         return self >= (1, 3)
 
+    @property
+    def draws_many_keys_and_lost_replies(self) -> bool:
+        """Whether an environment may have many keys, or lose one client's replies for long."""
+        return self >= (1, 3)
+
 
 def _release_of(version: object) -> Release | None:
     found = _VERSION.fullmatch(str(version))

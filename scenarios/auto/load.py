@@ -33,6 +33,7 @@ class Load:
 
     Attributes:
         workload: The operations that are invoked directly on nodes.
+        added_work: Further entries for the scenario's ``workload``, as plain data.
         traffic_changes: New values for keys of the scenario's ``traffic`` section.
         first_us: The start of the load.
         last_us: The end of the load, or None if it lasts as long as the run.
@@ -42,6 +43,7 @@ class Load:
     needs: Needs
     draw: Sampler
     workload: tuple[WorkItem, ...] = field(init=False)
+    added_work: list[dict[str, Any]] = field(init=False, default_factory=list)
     traffic_changes: dict[str, Any] = field(init=False, default_factory=dict)
     first_us: int = field(init=False)
     last_us: int | None = field(init=False)
@@ -78,6 +80,7 @@ class Load:
         if self.workload and raw.get("workload"):
             entries = zip(raw["workload"], self.workload, strict=False)
             sections["workload"] = [self._entry(entry, item) for entry, item in entries]
+            sections["workload"] += self.added_work
         return sections
 
     def _entry(self, written: dict[str, Any], item: WorkItem) -> dict[str, Any]:

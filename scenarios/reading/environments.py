@@ -54,6 +54,10 @@ _NETWORKS: tuple[Network, ...] = ("good", "good", "loss", "reordering", "lost ty
 _SIZES = (None, None, None, None, None, None, 1, 2)
 _HALF = (False, True)
 _MOST = (False, True, True)
+_THIRD = (False, False, True)
+# Few bugs need many keys or lost replies, and both make a failure harder to read. So they come
+# only after the seeds that find the common bugs.
+_FIRST_WIDE_SEED = 32
 
 DENSITY = ("traffic.bursts", "traffic.clients", "traffic.client.timeout")
 """The paths to fix so that no environment has a denser load than the search draws."""
@@ -69,6 +73,8 @@ class Environment:
         load: The pace of the operations. If ``idle``, there are none while the faults strike.
         mostly_reads: Whether few of the clients' commands write.
         one_key: Whether all of them use the same key.
+        many_keys: Whether the commands or the transactions use many keys, and so seldom conflict.
+        loses_replies: Whether one client gets no reply for as long as a failover takes.
         slow_part: What is slow on one node.
         network: What is wrong with the network, besides the faults of the nemesis.
         has_fast_links: Whether the latency is tiny, so that much happens within one timeout.
@@ -85,6 +91,8 @@ class Environment:
     load: Pace = "steady"
     mostly_reads: bool = False
     one_key: bool = False
+    many_keys: bool = False
+    loses_replies: bool = False
     slow_part: SlowPart = "none"
     network: Network = "good"
     has_fast_links: bool = False
@@ -169,10 +177,14 @@ def environment_of(scenario: Scenario, seed: int) -> Environment | None:
     # Outside Raft, only a pilot shows that so few nodes work, and it runs with the defaults.
     needs_defaults = nodes is not None and not is_raft(scenario)
     is_small_detector = nodes is not None and not scenario.workload and scenario.traffic is None
+    one_key = deal("keys", _MOST)
+    is_wide = seed >= _FIRST_WIDE_SEED and scenario.release.draws_many_keys_and_lost_replies
     return Environment(
         load=deal("load", _LOADS),
         mostly_reads=deal("reads", _HALF),
-        one_key=deal("keys", _MOST),
+        one_key=one_key,
+        many_keys=is_wide and not one_key,
+        loses_replies=is_wide and deal("replies", _THIRD),
         slow_part=deal("slow part", _SLOW_PARTS),
         network=deal("network", _NETWORKS),
         has_fast_links=deal("links", _MOST),

@@ -112,7 +112,7 @@ def test_vacuous_seeds_fail_only_beyond_a_quarter(tmp_path, options):
 HARSH_ENVIRONMENTS = """
 import pytest
 
-# Too few transactions commit in the environments of the seeds 186 and 219.
+# Too few transactions commit in the environments of the seeds 186 and 606.
 @pytest.mark.splitbrain(scenario="fuzz-2pc", seeds=SEEDS)
 def test_cases(simulate):
     simulate()
@@ -120,7 +120,7 @@ def test_cases(simulate):
 def test_one_case(simulate):
     simulate("fuzz-2pc", seeds=SEEDS)
 
-@pytest.mark.splitbrain(scenario="fuzz-2pc", seeds=[1, 219])
+@pytest.mark.splitbrain(scenario="fuzz-2pc", seeds=[1, 606])
 def test_pass_of_other_checks(simulate, splitbrain_seed):
     simulate("gossip" if splitbrain_seed == 1 else None)
 """
@@ -129,8 +129,8 @@ def test_pass_of_other_checks(simulate, splitbrain_seed):
 @pytest.mark.parametrize(
     ("seeds", "outcomes"),
     [
-        ([1, 219, 186], "1 failed, 3 passed, 2 skipped"),
-        ([219, 186], "3 failed, 1 passed, 1 skipped"),
+        ([1, 606, 186], "1 failed, 3 passed, 2 skipped"),
+        ([606, 186], "3 failed, 1 passed, 1 skipped"),
     ],
 )
 def test_harsh_environment_is_excused_only_beside_a_conclusive_seed(tmp_path, seeds, outcomes):

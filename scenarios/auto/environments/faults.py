@@ -1,4 +1,4 @@
-"""The faults of an environment: a slow part, a bad network, and leaders that are cut off.
+"""The faults of an environment: a slow part, a bad network, lost replies and cut-off leaders.
 
 They add to the faults of the nemesis, and are over when those are.
 """
@@ -24,10 +24,12 @@ from splitbrain.scenarios.auto.timeline import Timeline
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.class_loading import is_bundled_protocol
 from splitbrain.scenarios.reading.environments import Environment
+from splitbrain.scenarios.traffic.spec import Traffic
 from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.targets import ALL
 
 _SHARE_ALONE = 0.5  # of the environments with faults: the nemesis adds no temporary ones
+_CLIENT = "c1"  # generated clients are alike, and there is always a first
 _SHAPES: tuple[f.Shape, ...] = ("isolate", "minority")
 _SHARE_USUAL_TYPES = 0.8  # of the lost types: those that the pilot saw, or that the user handles
 
@@ -64,6 +66,7 @@ class EnvironmentFaults:
                 self.names.append(name)
                 own += [replace(fault, optional=True) for fault in lasting]
         kept = permanent if own and self.draw.chance(_SHARE_ALONE) else of_nemesis
+        own += self._lost_replies()  # these mask no fault of the servers
         return sorted([*kept, *own], key=lambda fault: fault.at_us)
 
     def _scaled(self, low: float, high: float) -> int:
@@ -201,6 +204,22 @@ class EnvironmentFaults:
             )
             drops.append(drop)
         return f"lost {join_with_and(sorted({drop.type for drop in drops}))} messages", [*drops]
+
+    def _lost_replies(self) -> list[f.Fault]:
+        """Lose all replies to one client, so that it still retries a command at the next leader."""
+        draw, line, traffic = self.draw, self.line, self.scenario.traffic
+        is_possible = type(traffic) is Traffic and self.model.allows_loss
+        has_calls = self.idle_until_us is None and line.start_us < line.heal_us
+        if not (self.environment.loses_replies and is_possible and has_calls):
+            return []
+        length_us = min(self._scaled(4, 10), line.heal_us - line.start_us)
+        at_us = draw.time(draw.between(line.start_us, line.heal_us - length_us))
+        until_us = min(at_us + length_us, line.heal_us)
+        if at_us >= until_us:
+            return []
+        self.names.append(f"lost replies to {_CLIENT}")
+        link = partial(f.Link, src=(ALL,), dst=f.node_targets([_CLIENT]), both=False, loss=1.0)
+        return [link(at_us=at_us, until_us=until_us, optional=True)]
 
     def _message_types(self) -> tuple[list[str], list[str]]:
         """Return the types that the nodes are likely to exchange, and all that they handle."""

@@ -60,7 +60,8 @@ class LoadPlanner:
         if scenario.traffic is not None:
             self._choose_commands()
         elif scenario.workload and self._may_pace_workload:
-            return self._pace_workload(line)
+            line = self._pace_workload(line)
+            self._add_independent_transactions()
         return line
 
     @property
@@ -194,6 +195,12 @@ class LoadPlanner:
         if environment.one_key and environment.may_change("traffic.keys"):
             self.load.traffic_changes["keys"] = 1
             self.names.append("one key")
+        if environment.many_keys and environment.may_change("traffic.keys"):
+            self.load.traffic_changes["keys"] = self._count_of_keys()
+            self.names.append("many keys")
+
+    def _count_of_keys(self) -> int:
+        return self.load.draw.fork("keys").choice((6, 12, 24))
 
     # -- operations that are invoked on the nodes -----------------------------------------
 
@@ -221,6 +228,29 @@ class LoadPlanner:
         self.names.append(_NAMES[pace])
         delay_us = max(0, max(load.calls_us(), default=0) - last_us)
         return replace(line, duration_us=line.duration_us + delay_us)
+
+    def _add_independent_transactions(self) -> None:
+        """Write many keys in transactions that are all prepared at once, and read them later.
+
+        The search's own transactions conflict, so a shard seldom holds more than two of them.
+        """
+        load = self.load
+        entries = (one for one in load.scenario.raw["workload"] if one["invoke"] == "Transact")
+        example = next((one for one in entries if (one.get("with") or {}).get("write")), None)
+        if not self.environment.many_keys or example is None or load.needs.late_operations:
+            return
+        draw, calls_us = load.draw.fork("transactions"), load.calls_us()
+        times, every_us = self._count_of_keys(), draw.time(self.scale_us / 500)
+        # The reads end with the other calls, so that the run lasts long enough to decide them.
+        read_us = max(calls_us[0], calls_us[-1] - times * every_us)
+        write_us = draw.time(draw.between(calls_us[0], (calls_us[0] + read_us) / 2))
+        writes = {f"{key}-{{i}}": "m{i}" for key in example["with"]["write"]}
+        wave = {**example, "every": format_duration(every_us), "times": times}
+        load.added_work += [
+            {**wave, "at": format_duration(write_us), "with": {"write": writes}},
+            {**wave, "at": format_duration(read_us), "with": {"read": [*writes]}},
+        ]
+        self.names.append("many keys")
 
     def _compressed(self, item: WorkItem, from_us: int) -> WorkItem:
         time = self.load.draw.time
