@@ -84,6 +84,17 @@ def test_safe_variant_gets_a_caveat_until_it_declares_its_names(store, edit, rul
     assert any(f'"{rule}"' in note and "safe variant" in note for note in guessed.notes)
 
 
+def test_minority_that_elects_convicts_once_a_majority_commits_without_it(store):
+    elects_alone = ("if 2 * len(self.votes) >", 'if self.me == "n3" or 2 * len(self.votes) >')
+    own_terms = ("self.current_term += 1", 'self.current_term += 100 if self.me == "n3" else 1')
+    faults = [{"at": "0s", "partition": [["n1", "n2"], ["n3"]]}]
+    faults.append({"at": "0s", "pause": ["n1", "n2"], "for": "500ms"})
+    name = store(STATUS, elects_alone, own_terms)
+    run = sb.run(name, 1, nodes=3, time_scale="200ms", draw=None, nemesis=None, faults=faults)
+    assert run.verdict.verdict == "violated"
+    assert "quorums intersect" in run.verdict.why
+
+
 def test_declaration_of_no_role_overrides_the_guess(store):
     notes = notes_of(store(STATUS, declared="role=None"))
     assert "means `role`" not in notes
