@@ -14,5 +14,5 @@ For a class written from scratch:
 * `stores`: chooses the commands and checks of a store. `pilots` runs the pilots.
 * `name_guesses`: recognizes a store's role and log under other names.
 * `general`: adapts the search for a class of no family to its operations and fields.
-* `auto_files`: completes a file with ``checks: auto``. `auto_checks` adapts the checks to its faults.
+* `auto_files`: completes a file with ``checks: auto``. `auto_checks` fits its checks to its faults.
 """
