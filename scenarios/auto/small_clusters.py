@@ -72,7 +72,7 @@ def wants_small_clusters(scenario: Scenario) -> bool:
     return not (scenario.release.keeps_size_for_own_code and _has_added_check(scenario))
 
 
-def for_property_test(scenario: Scenario) -> Scenario:
+def for_test(scenario: Scenario) -> Scenario:
     """Switch off the small clusters, unless the test asks for them. Its body may name any node.
 
     That also keeps pinned clients from its storms, since the body may expect an answer.

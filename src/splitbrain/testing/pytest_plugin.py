@@ -215,6 +215,7 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
         **changes: object,
     ) -> RunResult:
         from splitbrain.scenarios.auto.easy_cases import is_fault_free
+        from splitbrain.scenarios.auto.small_clusters import for_test
         from splitbrain.search.campaign.decided_checks import DecidedChecks
         from splitbrain.search.campaign.tally import (
             decision_fields,
@@ -234,6 +235,8 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
             request.node, option("--splitbrain-artifacts"), decides=option("--splitbrain-decided")
         )
         loaded = runs.scenario(wanted, _overrides(changes, marked.get("mistake")))
+        if seed is None:  # a given seed may repeat a failure that `fuzz` found in a small cluster
+            loaded = for_test(loaded)
         seeds: tuple[int, ...] = (splitbrain_seed if seed is None else seed,)
         if seed is None and not _seeds_are_given(request.node):
             # Run all of the scenario's seeds in one case, because the test's own assertions may

@@ -27,7 +27,7 @@ from splitbrain._api.loading import dotted, load_with
 from splitbrain._runtime.error_attribution import RunError
 from splitbrain._runtime.example_tally import OPEN, Origin, Tally, record_not_tried
 from splitbrain.scenarios.auto.generator import lacks_permanent_crash
-from splitbrain.scenarios.auto.small_clusters import for_property_test
+from splitbrain.scenarios.auto.small_clusters import for_test
 from splitbrain.scenarios.checks.own_liveness import NO_PERMANENT_CRASH
 from splitbrain.scenarios.loader import ScenarioError, read_raw
 from splitbrain.scenarios.model import AUTO, ENDS_EARLY, LOSS_UNTIL, Scenario
@@ -142,7 +142,7 @@ class ScenarioExamples:
             with validating_values_late():
                 overrides = dotted(with_named_code(changes))
                 template = load_with(self._path, overrides, prefers_portable=True)
-            self._templates[key] = for_property_test(template)
+            self._templates[key] = for_test(template)
         return self._templates[key]
 
 

@@ -125,6 +125,12 @@ def test_property_test_gets_the_sizes_of_1_1_unless_it_asks(search):
     assert min(sizes()) == min(sizes(release="1.1")) > min(sizes(draw__small_clusters=True))
 
 
+@pytest.mark.splitbrain(seeds=[TWO_NODES])
+def test_simulate_gets_a_small_cluster_only_for_a_given_seed(simulate):
+    assert "n3" in simulate("fuzz-gossip").scenario.nodes
+    assert len(simulate("fuzz-gossip", seed=TWO_NODES).scenario.nodes) == 2
+
+
 @pytest.mark.parametrize("cls", [NeedsTwoPeers, TrustsItsOnlyPeer])
 def test_subclass_cannot_remove_the_size_that_shows_its_bug(cls):
     run = sb.run(cls, TWO_NODES, trace=False)

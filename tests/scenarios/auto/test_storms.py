@@ -11,7 +11,7 @@ from splitbrain.protocols.assumptions import assumptions_of
 from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.report.campaign import report
 from splitbrain.report.campaign_brief import brief_report, not_tried_lines
-from splitbrain.scenarios.auto.small_clusters import for_property_test
+from splitbrain.scenarios.auto.small_clusters import for_test
 from splitbrain.scenarios.changed_settings import changed_settings
 from splitbrain.scenarios.reading.environments import environment_of
 from splitbrain.search.campaign.tally import evidence_fields
@@ -106,7 +106,7 @@ def test_clients_are_not_pinned_if_a_user_may_wait_for_their_answers():
 
     store = sb.load(FirstNodeStore, nodes=3)
     assert has_pinned_clients(store)
-    assert not has_pinned_clients(for_property_test(store))
+    assert not has_pinned_clients(for_test(store))
     assert not has_pinned_clients(sb.load(classes.AnswersEveryCall))
 
 
