@@ -41,7 +41,6 @@ if TYPE_CHECKING:
 SEEN = Obligation("seen-to-hold", "guarantees without a time bound")
 _FINAL_SHARE = 4  # a state must last for the last quarter of the time since the faults
 _DETECTION_MARGIN = 2  # in multiples of the longest time that a detection took in the run
-_NEVER_SUSPECTED = "no node was ever suspected, not even one that crashed; let it stay down"
 
 
 class Unmet(NamedTuple):
@@ -193,17 +192,15 @@ def _has_crash(records: Sequence[PairRecord]) -> bool:
     return any(record.target_downtimes() for record in records)
 
 
-def _has_suspicion(records: Sequence[PairRecord]) -> bool:
-    return any(change.suspected for record in records for change in record.suspicion_changes())
-
-
 def _see_accuracy(records: Sequence[PairRecord], run: RunResult, p: Parameters) -> Result:
     from_us = _final_period_start_us(run, "eventual-strong-accuracy")
     result = detectors.check_eventual_strong_accuracy(records, from_us, 0)
-    if not isinstance(result, Ok) or _has_suspicion(records):
+    changes = (change for record in records for change in record.suspicion_changes())
+    if not isinstance(result, Ok) or any(change.suspected for change in changes):
         return result
     if _has_crash(records):
-        return Evidence().lacks(EVENTUAL_STRONG_ACCURACY, _NEVER_SUSPECTED)
+        why = "no node was ever suspected, not even one that crashed; let it stay down"
+        return Evidence().lacks(EVENTUAL_STRONG_ACCURACY, why)
     # This is a caveat and no untested rule, because a campaign must test every rule of its checks.
     caveat = "not tested: strong completeness, because no node crashed"
     return replace(result, evidence={**result.facts(), "caveat": caveat})
@@ -241,13 +238,13 @@ def _see_in_time_left(
 
 
 def _see_timing(records: Sequence[PairRecord], run: RunResult, p: Parameters) -> Result:
-    """Treat an untested rule as `_see_accuracy` does, where this stands in for accuracy."""
+    """Under lasting loss, pass with an untested rule only if no outage went unnoticed."""
     result = check_timing(records, run, p)
     untested = [rule.id for rule, instances in result.evaluated if not instances]
     if not isinstance(result, Ok) or not untested or not has_lasting_loss(run):
         return result
-    if _has_crash(records) and not _has_suspicion(records):
-        return Evidence().lacks(DETECTION_TIME, _NEVER_SUSPECTED)
+    if _has_crash(records) and not isinstance(outages := _see_outages(records), Ok):
+        return outages
     tested = tuple(one for one in result.evaluated if one.instances)
     caveat = f"not tested: {', '.join(untested)} of timely-detection"
     return replace(result, evaluated=tested, evidence={**result.facts(), "caveat": caveat})

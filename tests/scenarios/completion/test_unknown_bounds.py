@@ -295,10 +295,11 @@ def test_false_suspicion_must_end_under_loss(faults):
     assert run(NeverForgives, faults=faults, **LOSS).verdict.rule == "trust-time"
 
 
-def test_detector_that_suspects_nobody_does_not_pass_a_short_outage_under_loss():
-    faults = [{**CRASH, "for": "4s"}]
+@pytest.mark.parametrize("cls", [TrustsEveryone, SparesThirdNode])
+def test_detector_that_misses_a_short_outage_does_not_pass_under_loss(cls):
+    faults = [PARTITION, {"at": "12s", "for": "4s", "crash": "n3"}]
     assert run("heartbeat", faults=faults, **LOSS).passed
-    assert run(TrustsEveryone, faults=faults, **LOSS).verdict == "unknown"
+    assert run(cls, faults=faults, **LOSS).verdict == "unknown"
 
 
 def test_campaign_under_loss_needs_no_crash_that_lasts():
