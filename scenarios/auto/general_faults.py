@@ -201,4 +201,5 @@ class GeneralFaults:
 
     def _escape(self) -> int:
         """Draw how many messages of the interrupted step still leave."""
-        return self.draw.choice([1, *range(len(self.load.scenario.nodes) - 1)])
+        count: int = self.draw.choice([1, *range(len(self.load.scenario.nodes) - 1)])
+        return count
