@@ -29,7 +29,7 @@ from splitbrain.sim.cluster.disk import Disk
 from splitbrain.sim.cluster.early_messages import EarlySends
 
 if TYPE_CHECKING:
-    from splitbrain.sim.cluster import Cluster, OperationRecord
+    from splitbrain.sim.cluster import Changed, Cluster, OperationRecord
     from splitbrain.sim.cluster.node import Node
 
 
@@ -73,6 +73,7 @@ class _Moment(NamedTuple):
     Attributes:
         calls: The length of the history.
         unanswered: For each call without an outcome, by its id, whether its node had crashed.
+        changed: What has changed, if it was neither a step nor a crash.
     """
 
     at_us: int
@@ -81,6 +82,7 @@ class _Moment(NamedTuple):
     states: Mapping[NodeId, _NodeState]
     calls: int
     unanswered: Mapping[int, bool]
+    changed: Changed | None
 
 
 class _PastNode:
@@ -155,7 +157,20 @@ class DurableAlways(Always):
     def _after_change(self, nodes: tuple[NodeId, ...], events: tuple[int, ...]) -> None:
         if self.broken is not None or not any(self._pending.values()):
             super()._after_change(nodes, events)
-            return
+        else:
+            self._queue_moment(nodes, events, None)
+
+    def _between_steps(
+        self, changed: Changed, nodes: tuple[NodeId, ...], events: tuple[int, ...]
+    ) -> None:
+        if self.broken is not None or not any(self._pending.values()):
+            super()._between_steps(changed, nodes, events)
+        else:  # whether the predicate reads it is known only after the moments before
+            self._queue_moment(nodes, events, changed)
+
+    def _queue_moment(
+        self, nodes: tuple[NodeId, ...], events: tuple[int, ...], changed: Changed | None
+    ) -> None:
         history = self.cluster.history
         calls = (*self._unanswered, *history[self._calls :])
         self._unanswered = [call for call in calls if call.outcome is None]
@@ -163,7 +178,7 @@ class DurableAlways(Always):
         states = {name: self._state_of(node) for name, node in self._nodes.items()}
         unanswered = {call.id: call.crashed for call in self._unanswered}
         self._moments.append(
-            _Moment(self.cluster.now, nodes, events, states, self._calls, unanswered)
+            _Moment(self.cluster.now, nodes, events, states, self._calls, unanswered, changed)
         )
 
     def _state_of(self, node: Node) -> _NodeState:
@@ -182,8 +197,12 @@ class DurableAlways(Always):
             self._evaluate_at(self._moments.popleft())
 
     def _evaluate_at(self, moment: _Moment) -> None:
-        changed = [moment.states[name].version for name in moment.nodes]
-        if self.broken is not None or any(version.is_undone for version in changed):
+        if moment.changed is not None and moment.changed not in self.present._inputs:
+            return
+        # No crash undoes an outcome or an fsync, whatever becomes of the node's latest step.
+        stepped = moment.nodes if moment.changed is None else ()
+        versions = [moment.states[name].version for name in stepped]
+        if self.broken is not None or any(version.is_undone for version in versions):
             return
         past: Any = {name: self._past_node(name, one) for name, one in moment.states.items()}
         history = self.cluster.history[: moment.calls]
@@ -194,7 +213,10 @@ class DurableAlways(Always):
         state = self.present
         state._nodes, state._operations = past, history
         try:
-            if all(version.up for version in changed):
+            if moment.changed is not None:
+                with self._extra_evaluation():
+                    self._check(moment.nodes, moment.events, moment.at_us)
+            elif all(version.up for version in versions):
                 self._check(moment.nodes, moment.events, moment.at_us)
             else:
                 with self._warning_of_error_after_crash():

@@ -9,6 +9,10 @@ the run. For example:
 
 The same function works as an invariant in the model checker, which checks every reachable state.
 
+A reply that waits for an fsync leaves after its step, and perhaps no step follows. So a predicate
+that reads the history is also evaluated when a call gets its outcome between steps, and one that
+reads the disks when an fsync ends.
+
 A predicate is first evaluated when all nodes have booted. If it raises an exception right after a
 crash, for example because it expects every node to be up, that state is skipped with a warning.
 """
@@ -19,7 +23,7 @@ import sys
 from array import array
 from bisect import bisect_left
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager, nullcontext, suppress
 from dataclasses import dataclass
 from functools import partial
 from types import SimpleNamespace
@@ -43,7 +47,7 @@ from splitbrain.sim.programs.starting import InvariantErrors
 from splitbrain.sim.units import format_duration as shown
 
 if TYPE_CHECKING:
-    from splitbrain.sim.cluster import Cluster, OperationRecord
+    from splitbrain.sim.cluster import Changed, Cluster, OperationRecord
     from splitbrain.sim.cluster.node import Node
 
 S = TypeVar("S", bound=Sequence[Any])
@@ -83,6 +87,7 @@ class ClusterState:
         # something (`_received`). If they all came back empty, the predicate holds vacuously.
         self._missed = self._received = False
         self._has_read_durable = False
+        self._inputs: set[Changed] = set()  # what the predicate has read that changes in no step
         self._unsynced: dict[NodeId, bool] = {}  # when `durable` last read each node's memory
         self.memory: dict[Any, Any] = {}
 
@@ -108,6 +113,7 @@ class ClusterState:
         """Return the durable fields on a node's disk by name, without the unsynced changes."""
         host = self._nodes[node]
         self._received = self._has_read_durable = True
+        self._inputs.add("disk")
         if host.disk is None:  # every write is durable at once
             return durable_state(host.process)
         return durable_state(recovered(host.process, host.disk.stored))
@@ -115,6 +121,7 @@ class ClusterState:
     @property
     def operations(self) -> Sequence[OperationRecord]:
         """The client history so far. The model checker's states do not have it."""
+        self._inputs.add("history")
         return self._hand_over(self._operations)
 
     def __getitem__(self, node: NodeId) -> Any:
@@ -215,6 +222,7 @@ class PredicateCheck:
         for node in nodes.values():
             add_after_step_callback(node, self._on_step)
         cluster.lifecycle_observers.append(self._on_node_event)
+        cluster.change_observers.append(self._on_change_between_steps)
 
     def stop(self) -> None:
         """Ignore further steps, because the run continues for another purpose."""
@@ -256,6 +264,29 @@ class PredicateCheck:
         if not (self._unstarted and self._is_booting()):
             with self._warning_of_error_after_crash():
                 self._after_change((node,), (event,))
+
+    def _on_change_between_steps(self, node: NodeId, changed: Changed) -> None:
+        if self._is_stopped or (self._unstarted and self._is_booting()):
+            return
+        host = self.present._nodes.get(node)
+        events = (host.step_cause,) if host is not None and host.up else ()
+        self._between_steps(changed, (node,), events)
+
+    def _between_steps(
+        self, changed: Changed, nodes: tuple[NodeId, ...], events: tuple[int, ...]
+    ) -> None:
+        if changed in self.present._inputs:
+            with self._extra_evaluation():
+                self._after_change(nodes, events)
+
+    @contextmanager
+    def _extra_evaluation(self) -> Iterator[None]:
+        """Within this context, an evaluation counts as no step, and may meet a crashed node."""
+        steps = len(self._evaluations)
+        are_all_up = all(node.up for node in self.present._nodes.values())
+        with nullcontext() if are_all_up else self._warning_of_error_after_crash():
+            yield
+        del self._evaluations[steps:]
 
     def _note_lost_writes(self, node: Node) -> None:
         if node.disk is None or node.held is None or node.guest is not None:
@@ -368,7 +399,7 @@ class PredicateCheck:
                     id=name, up=False, local_time=node.local_time, process=node.process, disk=None
                 )
         others = ClusterState(tuple(nodes.values()), state._operations, state._kinds)
-        others.memory = state.memory
+        others.memory, others._inputs = state.memory, state._inputs
         return others
 
     def _call_on(self, state: ClusterState) -> str | None:
@@ -570,6 +601,15 @@ class EventuallyAlways(PredicateCheck):
         elif why is not None:
             change = _Change(now, nodes, events)
             self.breaches.append(_ViolationPeriod(change, why, change))
+
+    def _between_steps(
+        self, changed: Changed, nodes: tuple[NodeId, ...], events: tuple[int, ...]
+    ) -> None:
+        last = self.breaches[-1] if self.breaches and self.breaches[-1].until_us is None else None
+        super()._between_steps(changed, nodes, events)
+        # A reply or a write that takes no time is part of its step, as it is without a disk.
+        if last is not None and last.until_us == last.from_us and last.start.nodes == nodes:
+            self.breaches.pop()
 
     def breach_from(self, at_us: int) -> _ViolationPeriod | None:
         """Return the first period in which the predicate was false at a time or later."""

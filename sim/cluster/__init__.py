@@ -24,7 +24,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field
-from typing import Any, TypeVar, cast
+from typing import Any, Literal, TypeVar, cast
 
 from splitbrain._compat.pickles import completes_old_pickles
 from splitbrain._runtime.broken_subclasses import diagnose
@@ -52,6 +52,9 @@ T = TypeVar("T")
 Observer = Callable[[int, NodeId, object], None]
 LifecycleObserver = Callable[[NodeId, str, int], None]
 """Takes a node, the kind of its event (such as ``crash``) and the event's trace id or -1."""
+Changed = Literal["history", "disk"]
+ChangeObserver = Callable[[NodeId, Changed], None]
+"""Takes a node and what has changed there between its steps."""
 Completed = Callable[["OperationRecord"], None]
 
 
@@ -111,6 +114,7 @@ class Cluster:
         self.last_admin_exit_us = 0
         self.finished: set[NodeId] = set()  # the one-shot clients that have ended, and stay down
         self.lifecycle_observers: list[LifecycleObserver] = []
+        self.change_observers: list[ChangeObserver] = []
         self.cleanup = ExitStack()  # unwound by `close`
         self.inconclusive: dict[str, str] = {}  # why the run cannot pass, by the id of a rule
         self.warnings: list[str] = []  # why the run may test less than it seems; see `close`
@@ -344,6 +348,11 @@ class Cluster:
         now = self.engine.now
         for observer in self.observers:
             observer(now, node, observation)
+
+    def notify_change(self, node: NodeId, changed: Changed) -> None:
+        """Tell the observers that a call has got its outcome or an fsync has ended, in no step."""
+        for observer in self.change_observers:
+            observer(node, changed)
 
     def trace_event(self, node: NodeId, kind: str, cause: int = -1, **more: Any) -> int:
         """Record a node event such as a crash. Return its trace id, or -1 without a recorder."""

@@ -228,6 +228,8 @@ class Outbox:
         if writes:
             disk.sync(writes)
         self._release_outputs_up_to(self._written)
+        if writes:
+            self._node.cluster.notify_change(self._node.id, "disk")
 
     def _schedule_sync_end(self, takes_us: int, job: SyncJob) -> None:
         self._job = job
@@ -256,6 +258,7 @@ class Outbox:
         self._synced = last_write
         if not self._node.paused:  # a paused node sends the output when it resumes
             self.release_synced_messages()
+        self._node.cluster.notify_change(self._node.id, "disk")
 
     def _release_outputs_up_to(self, last_write: int) -> None:
         if self._early is not None:
@@ -271,8 +274,12 @@ class Outbox:
         cluster = self._node.cluster
         for callback in callbacks:
             callback()
+        has_replied = False
         for output in outputs:
             if isinstance(output, Envelope):
                 cluster.network.transmit(self._node, output)
             else:
                 cluster.complete_operation(output.id, output.outcome)
+                has_replied = True
+        if has_replied:  # once, so that a step's replies appear together, as without a disk
+            cluster.notify_change(self._node.id, "history")

@@ -221,6 +221,7 @@ def invoke(node: NodeState, operation: int, call: object, cause: int = -1) -> No
     else:
         node.cluster.refused_operations.add(operation)
         node.cluster.complete_operation(operation, Outcome("fail", f"{node.id} is down"))
+        node.cluster.notify_change(node.id, "history")
 
 
 @one_step
