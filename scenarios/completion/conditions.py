@@ -8,7 +8,7 @@ a new key of a scenario or of a link has no bound until it is listed as modelled
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass, fields
+from dataclasses import dataclass, fields, replace
 
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import SECOND, NodeId
@@ -159,11 +159,10 @@ def planned_end_us(fault: f.Fault, scenario: Scenario) -> int | None:
 
     A fault that waits for an event is taken to start at once, unless it has a limit.
     """
-    endings = (later for later in scenario.faults if _ends(later, fault, scenario))
-    endings_us = (later.until_us or later.at_us for later in endings)
     if fault.until_us is not None:
         may_end_early = fault.ended_by and not fault.after and scenario.release.unifies_auto_checks
-        return min((fault.until_us, *endings_us)) if may_end_early else fault.until_us
+        ended_us = _ended_us(fault, scenario) if may_end_early else None
+        return min(fault.until_us, ended_us or fault.until_us)
     if _is_triggered_until_end(fault):
         return None
     if (after := fault.after) is not None and (after.for_us or fault.without_end == "instant"):
@@ -173,7 +172,21 @@ def planned_end_us(fault: f.Fault, scenario: Scenario) -> int | None:
         return fault.at_us
     if after is not None:  # it may start after the entry that would end it
         return None
-    return min(endings_us, default=None)
+    return _ended_us(fault, scenario)
+
+
+def _ended_us(fault: f.Fault, scenario: Scenario) -> int | None:
+    """Return when later entries have ended a fault on all its nodes, perhaps one by one."""
+    parts = [fault]
+    if isinstance(fault, f.Crash | f.Pause) and scenario.release.unifies_auto_checks:
+        parts = [replace(fault, targets=(target,)) for target in fault.targets]
+    last_us = 0
+    for part in parts:
+        endings = [later for later in scenario.faults if _ends(later, part, scenario)]
+        if not endings:
+            return None
+        last_us = max(last_us, min(later.until_us or later.at_us for later in endings))
+    return last_us
 
 
 def _is_triggered_until_end(fault: f.Fault) -> bool:
@@ -241,7 +254,12 @@ def _targets_left_down(fault: f.Fault, scenario: Scenario) -> f.Targets:
     if isinstance(fault, f.Disk) and fault.kind == "full":
         return fault.targets
     if isinstance(fault, f.Crash) and not _has_length(fault):
-        return fault.targets if planned_end_us(fault, scenario) is None else ()
+        if planned_end_us(fault, scenario) is not None:
+            return ()
+        if not scenario.release.unifies_auto_checks:
+            return fault.targets
+        parts = (replace(fault, targets=(target,)) for target in fault.targets)
+        return tuple(part.targets[0] for part in parts if planned_end_us(part, scenario) is None)
     return ()
 
 

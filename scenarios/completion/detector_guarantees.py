@@ -130,8 +130,8 @@ def _timeliness(d: _Detector) -> Guarantee:
     timely = _outage_detection(d)
     if timely.is_in_auto and (timely.lacks_only_bound or not timely.unless):
         return timely
-    # A detector that errs between any two heartbeats would pass, since each mistake is short.
-    if d.is_hasty or d.orphaned or not d.conditions.lossy:
+    # A detector that errs between any two heartbeats meets this, so it must not pass on this alone.
+    if (d.is_hasty and not d.has_crash) or d.orphaned or not d.conditions.lossy:
         return timely
     if not can_be_seen(timely.check, d.scenario, d.conditions):
         return timely

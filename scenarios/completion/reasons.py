@@ -116,7 +116,7 @@ class Reason(Enum):
         "give it a length with `for`, or let `recovers` check the service with `traffic.pinned:"
         " false`",
     )
-    LINK_LOSS = _Template(_LOST, "`loss_until: {until}` ends the loss", {"loss_until": "{until}"})
+    LINK_LOSS = _Template(_LOST, "`loss_until: {until}` ends the loss")
     LASTING_LOSS = _Template(_LOST, "give {fault} a length with `for`")
     CORRUPTING_LINK = _Template(_LOST, "write `corrupt` as a link fault, with a length")
 

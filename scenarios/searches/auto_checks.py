@@ -24,7 +24,6 @@ from splitbrain.scenarios.releases import CURRENT
 from splitbrain.scenarios.runs.fault_entries import name_fault
 from splitbrain.scenarios.runs.fitting_record import FITTED, parse_fitting
 from splitbrain.sim.faults.faults import Crash
-from splitbrain.sim.units import parse_duration
 
 _ACCURACY = "eventual-strong-accuracy"
 _TIMELY = "timely-detection"
@@ -37,7 +36,6 @@ def checks_under_faults(
     data: Raw, draft: Scenario, *, may_crash: bool
 ) -> tuple[list[Any], list[Omission]]:
     """Return the checks in a search's data that the faults of ``draft`` allow, and the others."""
-    has_time_for_mistakes = draft.release.unifies_auto_checks
     draft = replace(draft, release=CURRENT)  # a release restores events, but no wrong verdict
     conditions = conditions_of(draft)
     checks = []
@@ -57,20 +55,11 @@ def checks_under_faults(
             omitted.append(Omission(f"the time bound of {name}", why))
         else:
             omitted.append(Omission(name, why))
+    # Under loss no timeout stays accurate, so demand only that each false suspicion ends.
     lacks_accuracy = _ACCURACY in dict(omitted) and bool(conditions.lossy)
-    if lacks_accuracy and has_time_for_mistakes and can_be_seen(_TIMELY, draft, conditions):
-        checks.append({_TIMELY: _limits_of_mistakes(data, conditions)})
+    if lacks_accuracy and can_be_seen(_TIMELY, draft, conditions):
+        checks.append({_TIMELY: {"bound": UNKNOWN_BOUND}})
     return checks, with_offer_to_list(omitted, conditions)
-
-
-def _limits_of_mistakes(data: Raw, conditions: Conditions) -> dict[str, str]:
-    """Under loss no timeout stays accurate, so demand only that each false suspicion ends."""
-    options = dict(map(split_entry, data["checks"]))
-    longest = options[_ACCURACY]["bound"]
-    is_slow = 2 * conditions.network.slowest_us > parse_duration(longest)
-    if is_slow or conditions.unmodelled_for_detector or conditions.network.loss > _MAX_LOSS:
-        return {"bound": UNKNOWN_BOUND}
-    return {"bound": options[_COMPLETENESS]["bound"], "max_mistake": longest}
 
 
 def _why_unfair(check: str, draft: Scenario, conditions: Conditions) -> str:
@@ -99,9 +88,10 @@ def time_for_checks(data: Raw, draft: Scenario) -> int:
     specs = parse_checks(checks)
     # A check without a bound needs as much time as with one.
     unbounded = [spec.id for spec in specs if spec.has_unknown_bound]
+    if _TIMELY in unbounded:
+        unbounded.append(_ACCURACY)
     guesses = [spec for spec in parse_checks(data["checks"]) if spec.id in unbounded]
-    mistake_us = max((spec.parameters.get("max_mistake_us", 0) for spec in specs), default=0)
-    return Needs.of([*specs, *guesses]).bound_us + mistake_us
+    return Needs.of([*specs, *guesses]).bound_us
 
 
 def _checks_of_1_2(data: Raw, draft: Scenario) -> list[Any]:

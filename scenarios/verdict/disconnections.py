@@ -71,9 +71,14 @@ def describe_disconnection(run: RunResult, check: str) -> str:
     return ""
 
 
+def lasting_share_lost(run: RunResult) -> float:
+    """Return the share of its messages that the worst link loses until the end of a run."""
+    return NetworkSummary(run.scenario, list(filter(is_steady_loss, run.plan))).pace.loss
+
+
 def describe_bad_luck(run: RunResult, check: str) -> str:
     """Say why chance can make a correct protocol miss a guarantee for good, or return ""."""
-    loss = NetworkSummary(run.scenario, list(filter(is_steady_loss, run.plan))).pace.loss
+    loss = lasting_share_lost(run)
     tolerates_loss = check in ("delivered-to-all", "strong-completeness")
     if (1 - loss) ** 2 < MIN_EXCHANGED or (has_lasting_loss(run) and not tolerates_loss):
         return "messages are lost until the end of the run"

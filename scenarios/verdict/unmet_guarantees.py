@@ -6,6 +6,8 @@ The subclass is violated only if it misses that bound in every seed, whereas the
 a quarter of it in every seed. The longer run then replaces the original, and since its bound is an
 ordinary one, it can be explained, replayed and shrunk like any other.
 
+A detector written from scratch has no control. It is violated only if a mistake never ends.
+
 In every other case the guarantee stays left out, with a caveat that says whether more time helps.
 """
 
@@ -19,8 +21,14 @@ from splitbrain.protocols.values import MINUTE
 from splitbrain.scenarios.checks.advised_results import with_problem
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.rounding import round_up
-from splitbrain.scenarios.checks.unknown_bounds import Unmet, bounds_of, calm_from_us
+from splitbrain.scenarios.checks.unknown_bounds import (
+    Unmet,
+    bounds_of,
+    calm_from_us,
+    has_lasting_loss,
+)
 from splitbrain.scenarios.model import UNKNOWN_BOUND, CheckSpec, Scenario, split_entry
+from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.runs.caveats import Caveat
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.verdict.conclusion import check_with
@@ -35,10 +43,13 @@ from splitbrain.scenarios.verdict.control import (
 from splitbrain.scenarios.verdict.disconnections import (
     describe_bad_luck,
     describe_disconnection,
+    lasting_share_lost,
     remedy_for_topology,
 )
 from splitbrain.scenarios.verdict.experiment import Outcome
 from splitbrain.scenarios.verdict.simulator import Simulator
+from splitbrain.sim.check.detector_timing import TRUST_TIME
+from splitbrain.sim.check.result import Violated
 from splitbrain.sim.faults.plan import serialize_plan
 from splitbrain.sim.units import format_duration
 
@@ -46,6 +57,7 @@ SEEDS = 12
 """A guarantee may fail by chance, as when a rumor dies early. If two classes are alike, one has all
 the failures of this many seeds each with a probability below one in ten million."""
 _BOUND = 8  # in multiples of the time that the run had left after its faults
+_MILD_LOSS = 0.2  # beyond this, a detector that doubles its period may stay wrong by chance
 _check = partial(check_with, ())
 
 
@@ -111,6 +123,10 @@ def _examine(run: RunResult, unmet: Unmet, simulator: Simulator) -> Outcome:
         return _met_with(duration)
     if "violated" not in verdicts:
         return Outcome(f"a run of {duration} cannot decide it either")
+    if _owes_end_of_mistakes(run, spec):
+        outcome = _examine_endless_mistake(run, spec, left_us, bound_us, simulator)
+        if outcome is not None:
+            return outcome
     if is_bundled:
         # The user would run it without a bound, and it may be seen to hold after ours has expired.
         unbounded = simulator.run_variant(replace(longer, checks=(spec,)), run.seed, check=_check)
@@ -136,6 +152,40 @@ def _examine(run: RunResult, unmet: Unmet, simulator: Simulator) -> Outcome:
         f"{unmet.name} has no known time bound here, so the run was repeated for {duration} with "
         f"a bound of {format_duration(bound_us)}. The bundled class meets a quarter of that in "
         f"{SEEDS} of {SEEDS} seeds, and this one misses it in all of them"
+    )
+    return Outcome(text, replacement=result)
+
+
+def _owes_end_of_mistakes(run: RunResult, spec: CheckSpec) -> bool:
+    """Return whether a detector without a control runs on links that lose only a few messages."""
+    has_base = any(under_test(cls).base for cls in run.scenario.kinds.classes)
+    is_loss_mild = has_lasting_loss(run) and lasting_share_lost(run) <= _MILD_LOSS
+    return spec.id == "timely-detection" and not has_base and is_loss_mild
+
+
+def _examine_endless_mistake(
+    run: RunResult, spec: CheckSpec, left_us: int, mistake_us: int, simulator: Simulator
+) -> Outcome | None:
+    """Convict a detector if, in every seed, one false suspicion fills nearly all of a longer run.
+
+    A correct detector may lengthen its period at each mistake, so its late mistakes can be long.
+    Only one that begins early and never ends shows a bug.
+    """
+    patient = replace(spec, parameters={**spec.parameters, "max_mistake_us": mistake_us})
+    duration_us = round_up(run.regular_end_us + mistake_us * 11 // 10, digits=2)
+    longer = with_only(run, patient, left_us, duration_us)
+
+    def stays_wrong(scenario: Scenario, seed: int) -> bool:
+        verdict = simulator.run_variant(scenario, seed, check=_check).verdict
+        return isinstance(verdict, Violated) and verdict.obligation == TRUST_TIME
+
+    if repeat(longer, stays_wrong, seeds_from(run.seed, SEEDS)).answer != "passes":
+        return None
+    result = simulator.run_variant(longer, run.seed, check=_check, is_shown=True)
+    text = (
+        f"under loss a false suspicion has no known time bound, so the run was repeated for "
+        f"{format_duration(duration_us)}. In {SEEDS} of {SEEDS} seeds one lasts for "
+        f"{format_duration(mistake_us)} or more, which splitbrain takes for never ending"
     )
     return Outcome(text, replacement=result)
 

@@ -115,6 +115,17 @@ def test_spellings_of_one_fault_get_the_same_checks(keyword):
     breaches.assert_only(())
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(("keyword", "ending"), [("crash", "recover"), ("pause", "resume")])
+def test_fault_that_is_ended_node_by_node_gets_the_same_checks(keyword, ending):
+    for base in (*AUTO_BASES, WATCHER, REGISTER):
+        both = {"at": "1s", keyword: ["n1", "n2"]}
+        endings = [{"at": "2s", ending: node} for node in ("n1", "n2")]
+        plain = chosen_checks(base, [{**both, "for": "1s"}])
+        assert plain and chosen_checks(base, [both, *endings]) == plain, base.data["protocol"]
+        assert chosen_checks(base, [both, endings[0]]) != plain or keyword == "crash"
+
+
 @pytest.mark.moderate
 @pytest.mark.parametrize("base", AUTO_BASES, ids=lambda base: base.data["protocol"])
 def test_the_scenarios_of_the_law_hold_and_have_a_bound_to_miss(base):

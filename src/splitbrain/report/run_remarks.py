@@ -118,6 +118,8 @@ def _requests(run: RunResult) -> Iterator[Remark]:
         latencies_us = [(one.completed_us or 0) - one.invoked_us for one in served]
         if median_us := median_low(latencies_us or [0]):  # local operations take no time
             text += f" (median {duration(median_us)})"
+        if n_others := len(run.cluster.history) - len(requests):
+            text += f", besides {pluralize(n_others, 'administrative call')}"
         is_routine = not median_us and len(served) == len(requests)
         yield Remark(text, Kind.DETAIL if is_routine else Kind.OUTCOME)
 

@@ -56,7 +56,7 @@ def test_report_shows_what_was_assumed_and_what_is_not_checked(command, words):
     if options == ["--no-trace"]:  # one run has these in its heading and its verdict
         assert "(5 nodes" in result.stdout and "strong-completeness (bound " in result.stdout
     elif name == "run" and "--verbose" not in options:
-        assert "assumed:" not in result.stdout and "try: --set loss_until=5s" in result.stdout
+        assert "assumed:" not in result.stdout and "try:" not in result.stdout
     else:
         assert "  nodes: 5\n" in result.stdout and "strong-completeness: {bound: " in result.stdout
 

@@ -302,6 +302,16 @@ def test_detector_that_misses_a_short_outage_does_not_pass_under_loss(cls):
     assert run(cls, faults=faults, **LOSS).verdict == "unknown"
 
 
+def test_false_suspicion_must_end_under_loss_even_if_the_timeout_is_tight():
+    sections = {
+        "link": {"loss": "2%", "latency": "1ms..400ms"},
+        "parameters": {"timeout": "1500ms"},
+    }
+    sections["faults"] = [PARTITION, {"at": "9s", "crash": "n3"}]
+    assert run("heartbeat", **sections).passed
+    assert run(NeverForgives, **sections).verdict.rule == "trust-time"
+
+
 def test_campaign_under_loss_needs_no_crash_that_lasts():
     data = {"protocol": "heartbeat", "checks": "auto", "faults": [{**CRASH, "for": "4s"}], **LOSS}
     assert sb.campaign(data, 2, workers=1).passed

@@ -257,6 +257,42 @@ class Unforgiving(Watcher):
         ctx.set_timer(Silence(src), after=3 * self.period_us)
 
 
+@sb.message
+class Echo:
+    pass
+
+
+@sb.process
+class Pinger:
+    """Suspects whoever has not answered within a period, which grows after each mistake."""
+
+    peers: tuple[sb.NodeId, ...]
+    silent: frozenset[sb.NodeId] = sb.volatile(frozenset())
+    suspected: frozenset[sb.NodeId] = sb.volatile(frozenset())
+    period_us: int = sb.volatile(80 * sb.MS)
+
+    def on_start(self, ctx):
+        self.ping(ctx, Tick())
+
+    @sb.on_timer(Tick)
+    def ping(self, ctx, t):
+        if self.suspected - self.silent:
+            self.period_us += 80 * sb.MS
+        for peer in self.peers:
+            ctx.observe(Suspect(peer) if peer in self.silent else Trust(peer))
+            ctx.send(peer, Beat())
+        self.suspected, self.silent = self.silent, frozenset(self.peers)
+        ctx.set_timer(t, after=self.period_us)
+
+    @sb.on(Beat)
+    def answer(self, ctx, src, m):
+        ctx.send(src, Echo())
+
+    @sb.on(Echo)
+    def receive_echo(self, ctx, src, m):
+        self.silent -= {src}
+
+
 class WatchingStore(Watcher):
     period_us: int = 100 * sb.MS
 

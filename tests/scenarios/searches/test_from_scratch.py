@@ -263,7 +263,7 @@ def test_auto_file_demands_no_accuracy_under_a_loss_that_lasts():
     assert check_ids(scenario) == ["strong-completeness", "timely-detection"]
 
 
-@pytest.mark.parametrize("sections", [{}, {"link": {"loss": "2%"}}])
+@pytest.mark.parametrize("sections", [{}, {"link": {"loss": "2%"}, "disk": {"sync": "1ms"}}])
 @pytest.mark.slow
 def test_auto_file_convicts_a_detector_that_never_trusts_a_recovered_node(sections):
     faults = [
@@ -281,6 +281,14 @@ def test_auto_file_convicts_a_detector_that_never_trusts_a_recovered_node(sectio
 def test_heavy_loss_convicts_no_correct_class_of_an_auto_file(cls):
     data = {"protocol": cls, "link": {"loss": "88%"}, "checks": "auto"}
     assert all(sb.run(data, seed, trace=False).verdict != "violated" for seed in range(3))
+
+
+@pytest.mark.parametrize("loss", ["20%", "40%"])
+@pytest.mark.slow
+def test_detector_whose_period_grows_at_each_mistake_holds_under_loss(loss):
+    data = {"protocol": own.Pinger, "link": {"loss": loss}, "checks": "auto", "nodes": 4}
+    data["faults"] = [{"at": "2s", "crash": "n2"}]
+    assert all(sb.run(data, seed, trace=False).passed for seed in range(4))
 
 
 @pytest.mark.slow
