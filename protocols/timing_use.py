@@ -11,7 +11,7 @@ from __future__ import annotations
 import inspect
 from collections.abc import Iterable, Iterator
 from functools import cache
-from types import CodeType
+from types import CodeType, FunctionType, ModuleType
 
 from splitbrain.protocols.spec import spec_of
 
@@ -28,29 +28,37 @@ def has_timers(cls: type) -> bool:
 def adds_timing(cls: type, base: type) -> bool:
     """Return whether the code that ``cls`` adds to ``base`` has a timer or reads the clock."""
     spec = spec_of(cls)
-    added = [vars(one) for one in cls.__mro__ if one not in base.__mro__]
-    timed = {*(handler.__name__ for handler in spec.timers.values()), *spec.inner}
-    if any(not timed.isdisjoint(members) for members in added):
+    added = [one for one in cls.__mro__ if one not in base.__mro__]
+    handlers = [handler.__name__ for handler in spec.timers.values()]
+    if any(name in vars(one) for one in added for name in handlers):
         return True
-    inherited = getattr(base, "__splitbrain__", None)  # a plain mixin has no fields
-    if len(spec.inner) > len(inherited.inner if inherited else ()):
+    if any(name in inspect.get_annotations(one) for one in added for name in spec.inner):
         return True
-    members = (member for members in added for member in members.values())
-    return any(name in _TIMING_METHODS for name in _names_used_by(members))
+    return any(name in _TIMING_METHODS for name in _names_used_by(added, skipped=base.__mro__))
 
 
-def _names_used_by(members: Iterable[object]) -> Iterator[str]:
-    """Yield the attributes and globals that methods use, also through functions that they call."""
-    pending, seen = [*members], set[CodeType]()
+def _names_used_by(classes: Iterable[type], skipped: Iterable[type]) -> Iterator[str]:
+    """Yield the names that the methods of classes use, and those of the code that they refer to."""
+    pending: list[object] = [*classes]
+    seen = {id(one) for one in skipped}
     while pending:
         member = pending.pop()
-        function = inspect.unwrap(member) if callable(member) else getattr(member, "fget", None)  # type: ignore[arg-type]
-        if not inspect.isfunction(function) or function.__code__ in seen:
+        if id(member) in seen:
             continue
-        seen.add(function.__code__)
-        names = [*_names_in(function.__code__)]
-        yield from names
-        pending += (function.__globals__.get(name) for name in names)
+        seen.add(id(member))
+        if isinstance(member, type):
+            pending += vars(member).values()
+        elif isinstance(member, property):
+            pending.append(member.fget)
+        elif isinstance(member, staticmethod | classmethod):
+            pending.append(member.__func__)
+        elif isinstance(member, FunctionType):
+            names = [*_names_in(member.__code__)]
+            yield from names
+            used = [member.__globals__.get(name) for name in names]
+            modules = [one for one in used if isinstance(one, ModuleType)]
+            pending += (*used, *(vars(one).get(name) for one in modules for name in names))
+            pending.append(vars(member).get("__wrapped__"))
 
 
 def _names_in(code: CodeType) -> Iterator[str]:

@@ -162,5 +162,15 @@ class Clocked:
         return ctx.now()
 
 
+class ReadsClockInOtherClass(RaftServer):
+    def age(self, ctx):
+        return Clocked().age(ctx)
+
+
+class NamesItsBase(RaftServer):
+    def become_leader(self, ctx):
+        RaftServer.become_leader(self, ctx)
+
+
 class MixesClockIn(Clocked, RaftServer):
     pass

@@ -161,6 +161,7 @@ def test_examples_of_a_property_test_include_storms():
     [
         (RaftServer, True),
         (classes.Plain, True),
+        (classes.NamesItsBase, True),
         (classes.Redeclares, True),
         (classes.ExtendsRedeclared, True),
         (classes.HasTimer, False),
@@ -170,6 +171,7 @@ def test_examples_of_a_property_test_include_storms():
         (classes.ReadsClock, False),
         (classes.ReadsClockInHelper, False),
         (classes.MixesClockIn, False),
+        (classes.ReadsClockInOtherClass, False),
     ],
 )
 def test_subclass_inherits_early_timers_unless_it_uses_timing(cls, inherits):
