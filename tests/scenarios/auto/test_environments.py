@@ -246,8 +246,8 @@ def test_workload_of_an_idle_cluster_comes_after_the_faults():
     ],
 )
 def test_failure_names_its_environment_and_offers_no_way_around_it(cls, seed, name):
-    assert sb.run("fuzz-raft", seed, trace=False).passed
-    summary = sb.campaign(f"{CLASSES}:{cls}", [seed]).summary
+    assert sb.run("fuzz-raft", seed, trace=False, release="1.2").passed
+    summary = sb.campaign(sb.load(f"{CLASSES}:{cls}", release="1.2"), [seed]).summary
     assert name in summary["failures"][0]["environment"]
     for lines in (brief_report(summary, Path("out")), report(summary, Path("out"))):
         text = " ".join(" ".join(lines).split())
@@ -310,7 +310,7 @@ def test_default_transactions_fit_a_drawn_number_of_nodes():
 
 @pytest.mark.slow
 def test_clients_that_never_retry_expose_a_failure_that_took_effect():
-    correct = sb.run("fuzz-raft", 319, trace=False)
+    correct = sb.run("fuzz-raft", 319, trace=False, release="1.2")
     assert correct.passed and "clients that never retry" in correct.scenario.environment
-    broken = sb.run("fuzz-raft", 319, trace=False, mistake="step-down-says-failed")
+    broken = sb.run("fuzz-raft", 319, trace=False, release="1.2", mistake="step-down-says-failed")
     assert broken.verdict.verdict == "violated"
