@@ -51,7 +51,7 @@ def all_cases() -> list[Case]:
 def measure(case: Case, seeds: int) -> Outcome:
     """Fuzz one class until its first failure."""
     began_s = time.process_time()
-    result = sb.campaign(case.path, seeds, stop_after=1, **case.settings)
+    result = sb.campaign(case.search, seeds, stop_after=1, **case.settings)
     cpu_s = time.process_time() - began_s
     aimed = None if case.aimed is None else sb.run(dict(case.aimed), trace=False).verdict.verdict
     failing_seed = min(result.failing_seeds, default=None)

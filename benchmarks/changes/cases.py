@@ -11,6 +11,7 @@ from splitbrain.scenarios.reading.yaml import read_yaml
 
 SCRATCH = "scratch"
 FEATURES = "features"
+GENERAL = "general"
 _MODULES_BY_SAMPLE = {
     "liveness": ("liveness_bugs", "correct_changes"),
     "reported": ("reported_raft_bugs", "reported_other_bugs", "reported_correct_changes"),
@@ -39,6 +40,11 @@ class Case(NamedTuple):
         """The name of its class."""
         return self.path.partition(":")[2]
 
+    @property
+    def search(self) -> str:
+        """What to fuzz with its ``settings``: the class, unless those name several kinds."""
+        return "fuzz-any" if "protocol" in self.settings else self.path
+
 
 def read_cases() -> list[Case]:
     """Return the cases that the files ``SAMPLE_cases.yaml`` list."""
@@ -57,16 +63,28 @@ def read_cases() -> list[Case]:
 def read_protocol_cases() -> list[Case]:
     """Return the protocols written from scratch and the features, each followed by its bugs."""
     cases = []
-    for sample in (SCRATCH, FEATURES):
+    for sample in (SCRATCH, FEATURES, GENERAL):
         listed: Any = read_yaml(Path(__file__).with_name(f"{sample}_cases.yaml").read_bytes()).value
         for protocol in listed["protocols"]:
             module = f"benchmarks.changes.{sample}.{protocol['module']}"
-            cases.append(Case(f"{module}:{protocol['correct']}", sample, "correct", {}))
+            path = f"{module}:{protocol['correct']}"
+            cases.append(Case(path, sample, "correct", _settings_for_kinds(protocol, path)))
             for bug in protocol["bugs"]:
                 path = f"{module}:{bug['class']}"
                 aimed = {"protocol": path, **bug["scenario"]} if "scenario" in bug else None
-                cases.append(Case(path, sample, "broken", {}, aimed))
+                label, settings = bug.get("label", "broken"), _settings_for_kinds(protocol, path)
+                cases.append(Case(path, sample, label, settings, aimed))
     return cases
+
+
+def _settings_for_kinds(protocol: Mapping[str, Any], path: str) -> dict[str, Any]:
+    """Name a protocol's kinds of node, if it has several, with ``path`` for its main class."""
+    module, _, _ = path.partition(":")
+    kinds = {
+        kind: path if name == protocol["correct"] else f"{module}:{name}"
+        for kind, name in protocol.get("kinds", {}).items()
+    }
+    return {"protocol": kinds} if kinds else {}
 
 
 def _find_class(name: str, modules: tuple[str, ...]) -> str:

@@ -24,7 +24,7 @@ from unittest.mock import patch
 
 import splitbrain as sb
 from benchmarks.changes import all_cases
-from benchmarks.changes.cases import FEATURES, SCRATCH, Case
+from benchmarks.changes.cases import FEATURES, GENERAL, SCRATCH, Case
 from benchmarks.changes.combined import class_of, own_classes, with_correct_changes
 from splitbrain.report import explanation as explaining
 from splitbrain.report.explanation.departures.search import Finding, find_departure
@@ -172,7 +172,8 @@ def main() -> None:
     known = json.loads(_SEEDS.read_text(encoding="utf-8"))
     rows = []
     for case in all_cases():
-        if case.sample in (SCRATCH, FEATURES):  # they depart from their parents; see blamed_lines
+        # These depart from their parents; see blamed_lines.
+        if case.sample in (SCRATCH, FEATURES, GENERAL):
             continue
         if case.label != "broken" or (
             options.names and not {case.name, case.sample} & {*options.names}

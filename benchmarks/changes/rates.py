@@ -82,7 +82,7 @@ def kind_of_seed(drawn: Scenario) -> str:
 def measure_rates(case: Case, seconds: float = SECONDS, enough: int = ENOUGH) -> Rates:
     """Run seeds until ``enough`` of them have failed, or ``seconds`` of CPU time have passed."""
     began_s = time.process_time()
-    scenario = sb.load(case.path, **case.settings)
+    scenario = sb.load(case.search, **case.settings)
     scenario.for_seed(1)  # runs the pilot, which is no cost of the first seed's kind
     setup_s = time.process_time() - began_s
     trials: list[Trial] = []

@@ -29,7 +29,9 @@ def bugs() -> Iterator[Search]:
         if case.label == "broken":
             overrides = {"protocol": case.path, **case.settings}
             groups = ("bugs", "changes", case.sample)
-            yield Search(case.name, scenario_of_class(case.path)[0], overrides, groups)
+            is_class = case.search == case.path
+            scenario = scenario_of_class(case.path)[0] if is_class else case.search
+            yield Search(case.name, scenario, overrides, groups)
 
 
 def correct_protocols() -> Iterator[Search]:

@@ -32,3 +32,15 @@ def test_search_tells_a_protocol_written_from_scratch_from_its_bug(correct):
     broken, seed = FAILING_SEEDS[correct]
     assert sb.run(SCRATCH[correct].path, seed, trace=False).passed
     assert sb.run(SCRATCH[broken].path, seed, trace=False).verdict.verdict == "violated"
+
+
+@pytest.mark.parametrize(
+    ("correct", "broken"),
+    [("BenOr", "MajorityOfReceived"), ("Manager", "NoConfirmation"), ("Suzuki", "QueuesTwice")],
+)
+def test_general_search_tells_a_protocol_from_its_bug(correct, broken):
+    def fuzz(name):
+        return sb.campaign(SCRATCH[name].search, 20, stop_after=1, **SCRATCH[name].settings)
+
+    assert fuzz(correct).passed
+    assert fuzz(broken).failures

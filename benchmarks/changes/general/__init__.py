@@ -1,0 +1,1 @@
+"""Eight protocols of no family, each with its own properties; see ``general_cases.yaml``."""
