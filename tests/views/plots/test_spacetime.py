@@ -79,15 +79,19 @@ def test_labels_stay_at_their_times_and_are_hidden_outside_the_limits() -> None:
     axes = figure.axes[0]
     labels = [text for text in axes.texts if text.get_text().startswith(("Prepare", "Vote"))]
 
-    def shown_times() -> list[float]:
-        figure.draw_without_rendering()
-        boxes = (text.get_window_extent() for text in labels)
-        centres = [((box.x0 + box.x1) / 2, 0) for box in boxes if box.width > 1]  # 1 if hidden
-        return [axes.transData.inverted().transform(centre)[0] for centre in centres]
+    call = next(text for text in axes.texts if text.get_text().startswith("Transact"))
 
-    before = shown_times()
-    assert len(before) == len(labels) > 0
+    def distance_from_call() -> float:
+        figure.draw_without_rendering()
+        return call.get_window_extent().x0 - axes.transData.transform((1, 0))[0]
+
+    def shown() -> list[str]:
+        figure.draw_without_rendering()
+        return [text.get_text() for text in labels if text.get_window_extent().width > 1]
+
+    before = distance_from_call()
+    assert len(shown()) == len(labels) > 0
     axes.set_xlim(0.9, 1.5)
-    assert shown_times() == pytest.approx(before)
+    assert distance_from_call() == pytest.approx(before, abs=0.1)
     axes.set_xlim(2, 3)
-    assert shown_times() == []
+    assert shown() == []

@@ -232,7 +232,9 @@ class DiagramPainter:
         for text in bar.labels if size >= 5 else ():
             width = text_width(text, size) + 6
             starts = range(0, math.floor(right - left - width) + 1, 5)
-            spots = [Spot(left + x + width / 2, y, cost=x / 40) for x in starts]
+            spots = [
+                Spot(left + x + width / 2, y, cost=x / 40, pin=(left + x + 3, y)) for x in starts
+            ]
             # Only a doubt loses so little in its short form that it is better than a hidden step.
             is_last = text == bar.labels[-1] or bar.state != "in doubt"
             if self._placer.write(text, size, spots, math.inf if is_last else 4, **look):
@@ -336,6 +338,7 @@ class DiagramPainter:
 
     def _write_note(self, note: _Note, limit: float = math.inf) -> None:
         x, y = self._placer.point(note.at_us, self._rows[note.node])
+        pin = min(max(x, 0.5), self._placer.width - 0.5), y  # rounding must not hide it
         look = {"color": VIOLATION_COLOUR if note.is_alarm else ink()}
         rise = min(self._bar / 2 + 0.75 * _SIZE * font_scale(), self._pitch / 2)
         # Above a crash's bar, a label would seem to say what the node did while it was down.
@@ -346,7 +349,7 @@ class DiagramPainter:
             centres = [(x - half, 0.5)]
             centres += [] if ends_here else [(inside, 0), (x + half, 0.5)]
             spots = [
-                Spot(centre, y + side * rise, cost=cost + (side < 0))
+                Spot(centre, y + side * rise, cost=cost + (side < 0), pin=pin)
                 for centre, cost in centres
                 for side in (1, -1)
             ]
@@ -409,10 +412,8 @@ class DiagramPainter:
             spot = self._placer.write(first.label, _SIZE, spots, limit, color=colour)
             if spot:
                 written.add(first.label)
-            if spot and spot.anchor:
-                x, y = spot.anchor
-                edge = spot.x - math.copysign(text_width(first.label, _SIZE) / 2, spot.x - x)
-                times, rows = zip(*map(self._placer.to_data, ((x, y), (edge, y))), strict=True)
+            if spot and spot.anchor and spot.pin:
+                times, rows = zip(*map(self._placer.to_data, (spot.anchor, spot.pin)), strict=True)
                 self._axes.plot(times, rows, color=colour, linewidth=0.7, zorder=5)
 
     def _spots_along(self, line: _Line) -> Iterator[Spot]:
@@ -428,7 +429,8 @@ class DiagramPainter:
             for side in (1, -1):
                 if abs(angle) > 0.5 and not is_on_lane:
                     clear = width / 2 + 4 + 0.6 * aside / abs(math.tan(angle))
-                    yield Spot(x + side * clear, y, cost=cost + 1.5, anchor=(x, y))
+                    edge = x + side * (clear - width / 2), y
+                    yield Spot(x + side * clear, y, cost=cost + 1.5, anchor=(x, y), pin=edge)
                 if min(part, 1 - part) * length >= 0.4 * width:
                     beside = x - side * aside * math.sin(angle), y + side * aside * math.cos(angle)
                     yield Spot(*beside, math.degrees(angle), cost + 2 * abs(angle) + (side < 0))
@@ -441,7 +443,7 @@ class DiagramPainter:
             aside = text_width(text, _SIZE - 1) / 2 + 7
             ends = [one.end for one in alike[:8]]
             spots = [
-                Spot(x + side * aside, y + rise, cost=abs(rise))
+                Spot(x + side * aside, y + rise, cost=abs(rise), pin=(x + side * 7, y))
                 for x, y in ends
                 for side in (1, -1)
                 for rise in (0, 5, -5)

@@ -22,7 +22,8 @@ _ABOVE_AXIS = 6.0  # the least height of a label's centre
 class Spot(NamedTuple):
     """A possible centre of a label, its angle in degrees, and how much worse than ideal it is.
 
-    ``anchor`` is the point that the label is about, if a pointer has to show that.
+    ``anchor`` is the point that the label is about, if a pointer has to show that. ``pin`` is the
+    point from which the label keeps its distance if the user zooms; by default, its centre.
     """
 
     x: float
@@ -30,6 +31,7 @@ class Spot(NamedTuple):
     angle: float = 0.0
     cost: float = 0.0
     anchor: Point | None = None
+    pin: Point | None = None
 
 
 class TextPlacer:
@@ -91,10 +93,13 @@ class TextPlacer:
         self._taken |= cells
         box = {"boxstyle": "square,pad=0.03", "fc": look.pop("on", paper()), "ec": "none"}
         look |= {"ha": "center", "va": "center", "rotation_mode": "anchor", "in_layout": False}
-        # If the user zooms, an annotation stays at its time, and is hidden outside the limits.
+        # An annotation follows its pin, and is hidden if that is outside the limits.
+        pin_x, pin_y = spot.pin or (spot.x, spot.y)
         self._axes.annotate(
             text,
-            self.to_data((spot.x, spot.y)),
+            self.to_data((pin_x, pin_y)),
+            (spot.x - pin_x, spot.y - pin_y),
+            textcoords="offset points",
             fontsize=size * font_scale(),
             rotation=spot.angle,
             bbox={**box, "alpha": 0.8},
