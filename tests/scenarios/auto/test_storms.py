@@ -73,11 +73,11 @@ def test_other_searches_have_no_storms(search, changes):
     assert not any(one.is_storm for one in storms(search, 3, **changes))
 
 
-def test_seeds_that_are_no_storms_draw_what_they_drew_in_1_2():
+def test_early_seeds_and_aimed_cases_draw_what_they_drew_in_1_2():
     current, former = sb.load("fuzz-2pc"), sb.load("fuzz-2pc", release="1.2")
-    seeds = sorted({*range(25, 45)} - {*storm_seeds(current, 10)})
-    assert {*range(25, 32)} < {*seeds}
-    for seed in seeds:
+    aimed = [seed for seed in range(32, 45) if environment_of(current, seed) is None]
+    assert aimed
+    for seed in (*range(25, 32), *aimed):
         assert current.for_seed(seed).raw | {"release": "1.2"} == former.for_seed(seed).raw
 
 
