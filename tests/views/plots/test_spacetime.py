@@ -75,7 +75,7 @@ def test_a_run_without_a_trace_has_no_messages(tmp_path: Path) -> None:
 
 
 def test_labels_stay_at_their_times_and_are_hidden_outside_the_limits() -> None:
-    figure = sb.figure(sb.run("two-phase-participant-crash"), "spacetime", window="1s..1.02s")
+    figure = sb.figure(sb.run("two-phase-participant-crash"), "spacetime", window="0.99s..1.02s")
     axes = figure.axes[0]
     labels = [text for text in axes.texts if text.get_text().startswith(("Prepare", "Vote"))]
 
