@@ -104,6 +104,16 @@ def is_from_scratch(target: object) -> bool:
     return is_process and fuzzing_scenario_of(target) is None
 
 
+def search_of_kinds(classes: Mapping[str, str]) -> str:
+    """Return the search for several kinds of node, or the general one if no family is certain."""
+    from splitbrain.scenarios.searches.family_choice import choose_family
+
+    try:
+        return FAMILY_SEARCHES[choose_family({"protocol": classes})].scenario
+    except (FieldError, ScenarioError):  # that search will report the problem
+        return "fuzz-any"
+
+
 def _search_of_family(name: str, changes: Mapping[str, Any]) -> str:
     from splitbrain.scenarios.searches.family_choice import NoFamilyError, choose_family
 

@@ -30,7 +30,7 @@ from splitbrain.scenarios.auto.sampling import Sampler
 from splitbrain.scenarios.auto.small_clusters import (
     describe_sizes,
     is_tested_by_listed_crashes,
-    resized,
+    resized_for_seed,
     untried_sizes,
     wants_small_clusters,
 )
@@ -121,7 +121,7 @@ class AutoSettings:
         names = []
         settings = self
         if environment.nodes in self.pilot.small_sizes and (
-            small := resized(self.scenario, environment)
+            small := resized_for_seed(self.scenario, environment)
         ):
             settings = replace(self, scenario=small)
             names.append(describe_sizes(len(small.nodes)))

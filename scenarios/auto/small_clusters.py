@@ -181,6 +181,14 @@ def _run(calm: Scenario) -> RunResult:
         return run_scenario(calm, 0, trace=False, raises=False, probing="never")
 
 
+def resized_for_seed(scenario: Scenario, environment: Environment) -> Scenario | None:
+    """Like `resized`, but keep the size if all of a general search's calls name absent nodes."""
+    small = resized(scenario, environment)
+    if small is not None and is_general_search(scenario) and scenario.workload:
+        return small if small.workload else None
+    return small
+
+
 def resized(scenario: Scenario, environment: Environment) -> Scenario | None:
     """Return a scenario with only its first nodes, or None if it cannot do without the others."""
     assert environment.nodes is not None

@@ -1,4 +1,4 @@
-"""Shows the line with which a class declares that it needs its nodes back.
+"""Shows the line with which a class declares that it needs its nodes, or needs them back.
 
 Suppose that all nodes ask the first one for a lock. If that node stays down, nobody gets the lock
 again, which may be a bug or the design. Only the author knows, so the violation shows the choice.
@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain._runtime.text import join_with_and
-from splitbrain.protocols.assumptions import needed_kinds
+from splitbrain.protocols.assumptions import declares, needed_kinds
 from splitbrain.scenarios.checks.advised_results import with_relaxation
 from splitbrain.scenarios.checks.checker_inputs import crashed_nodes
 from splitbrain.scenarios.checks.declared_checks import is_declared_function
@@ -20,6 +20,26 @@ from splitbrain.sim.check.result import Result, Violated
 if TYPE_CHECKING:
     from splitbrain.scenarios.model import CheckSpec
     from splitbrain.scenarios.runs.result import RunResult
+
+
+def with_crashes_advice(run: RunResult, result: Result) -> Result:
+    """Point out a crashed kind of node that does not declare ``crashes``, although another does."""
+    scenario = run.scenario
+    if not isinstance(result, Violated) or result.relaxation or not is_general_search(scenario):
+        return result
+    silent = [kind for kind in scenario.kinds if not declares(kind.protocol.cls, "crashes")]
+    if len(silent) == len(scenario.kinds.each) or "crashes" in scenario.assumptions:
+        return result
+    until_us = result.counterexample.time_us
+    lifecycle = run.cluster.lifecycle
+    crashed = {node for at_us, node, event in lifecycle if event == "crash" and at_us <= until_us}
+    kind = next((kind for kind in silent if crashed.intersection(kind.nodes)), None)
+    if kind is None:
+        return result
+    condition = f"by design no {kind.name} crashes"
+    name = kind.protocol.cls.__name__
+    advice = f'declare @sb.assumes(crashes="none") on {name}, since each kind has its own `crashes`'
+    return with_relaxation(result, Remark(condition, Kind.RELAXATION, advice=advice))
 
 
 def with_needs_back_advice(run: RunResult, spec: CheckSpec, result: Result) -> Result:

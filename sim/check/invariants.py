@@ -61,8 +61,8 @@ _EVENTUAL_INVARIANT = INVARIANT._replace(liveness=True)
 ACTIVITY = Obligation(
     "activity",
     "steps after boot",
-    if_none="no node took a step after booting: nothing was checked; add a timer, a message or "
-    "client operations",
+    if_none="no node took a step after booting: nothing was checked, because no timer fired, and "
+    "no message or call reached a running node",
 )
 OBLIGATIONS = (ACTIVITY, INVARIANT)
 

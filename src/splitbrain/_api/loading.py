@@ -16,6 +16,7 @@ from splitbrain.scenarios.class_scenarios import (
     fuzzing_scenario_of,
     is_from_scratch,
     scenario_of_class,
+    search_of_kinds,
 )
 from splitbrain.scenarios.loader import (
     FOLDERS,
@@ -27,6 +28,7 @@ from splitbrain.scenarios.loader import (
     scenario_of,
 )
 from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.reading.errors import Problem
 from splitbrain.scenarios.reading.overrides import format_assignment
 from splitbrain.sim.programs.command.keys import remembering_trust
 from splitbrain.sim.validation import FieldError
@@ -109,12 +111,37 @@ def load_with(
         folder = find(source).parent
         if folder not in FOLDERS.values() and str(folder.resolve()) not in sys.path:
             sys.path.append(str(folder.resolve()))
-    with remembering_trust() if is_written_in_python else nullcontext():
-        scenario = scenario_of(
-            source, with_references(overrides), prefers_portable=prefers_portable
-        )
+    try:
+        with remembering_trust() if is_written_in_python else nullcontext():
+            scenario = scenario_of(
+                source, with_references(overrides), prefers_portable=prefers_portable
+            )
+    except ScenarioError as error:
+        if isinstance(wanted, Mapping) and not {"nodes", "duration"} & {*wanted, *overrides}:
+            _suggest_search(wanted, error)
+        raise
     remember(scenario.raw)
     return scenario
+
+
+def _suggest_search(wanted: Mapping[str, Any], error: ScenarioError) -> None:
+    """Raise an error that shows how to search a protocol, if a dict holds only its classes."""
+    protocol = wanted["protocol"] if list(wanted) == ["protocol"] else wanted
+    is_kinds = isinstance(protocol, Mapping)
+    classes = list(protocol.values()) if is_kinds else [protocol]
+    if not classes or not all(isinstance(cls, type) for cls in classes):
+        return
+    if is_kinds:
+        kinds = ", ".join(f'"{kind}": {cls.__name__}' for kind, cls in protocol.items())
+        arguments = f'"{search_of_kinds(with_references(protocol))}", protocol={{{kinds}}}'
+    else:
+        arguments = protocol.__name__
+    allowed = "a whole scenario, with the keys protocol, nodes and duration"
+    hint = f"to let a search choose the nodes, calls and faults, write:\n  sb.campaign({arguments})"
+    problem = Problem(error.problems[0].file, 0, 0, "", list(wanted), allowed, hint)
+    # The keys that are missing stay listed, unless the dict is no scenario at all.
+    missing = [] if protocol is wanted else error.problems
+    raise ScenarioError([*missing, problem]) from None
 
 
 def without_class(

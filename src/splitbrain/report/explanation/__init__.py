@@ -19,6 +19,7 @@ from splitbrain._runtime.watchdog import TimeUp
 from splitbrain._user_warnings import warn_user
 from splitbrain.report.explanation.amnesia import describe_amnesia
 from splitbrain.report.explanation.app_state import with_app_state
+from splitbrain.report.explanation.byte_values import with_legend_of_bytes
 from splitbrain.report.explanation.candidates import Candidates
 from splitbrain.report.explanation.causes import ignored_messages, with_causes
 from splitbrain.report.explanation.chain import Chain
@@ -132,6 +133,7 @@ def _explain_failure(
             diagnoses=_as_not_repeated(explanation.diagnoses or ()),
         )
     if run.on == "simulator":
+        explanation = _or_else(partial(with_legend_of_bytes, explanation, run), explanation)
         refusals = run.cluster.get_or_create_shared_state(Refusals)
         if refused := refusals.describe(explanation.time_us):
             explanation = with_diagnoses(explanation, refused)
