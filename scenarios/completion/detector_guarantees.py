@@ -61,7 +61,7 @@ class _Detector:
     ) -> None:
         self.scenario, self.node, self.conditions = scenario, node, conditions
         self.has_crash = bool(conditions.max_down or conditions.nemesis_us)
-        self.outage_us = _longest_outage_us(scenario) if scenario.release.demands_service else 0
+        self.outage_us = longest_outage_us(scenario) if scenario.release.demands_service else 0
         self.arrivals, self.heard_us = _heartbeats(scenario, node, conditions)
 
         longest_us, mistaken_us, unbounded = timeouts_of(fresh, self.arrivals)
@@ -224,7 +224,7 @@ def _why_orphaned(scenario: Scenario, conditions: Conditions) -> str:
     return ""
 
 
-def _longest_outage_us(scenario: Scenario) -> int:
+def longest_outage_us(scenario: Scenario) -> int:
     """Return the longest time for which a listed fault keeps a node down, if the node returns."""
     lengths_us = [0]
     for fault in scenario.faults:

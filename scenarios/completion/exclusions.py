@@ -12,6 +12,7 @@ from collections.abc import Sequence
 
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.network_summary import MIN_EXCHANGED
+from splitbrain.scenarios.checks.unknown_bounds import CHECKERS
 from splitbrain.scenarios.completion.conditions import Conditions
 from splitbrain.scenarios.completion.reasons import Reason, all_reasons, first_reason, with_advice
 from splitbrain.scenarios.model import UNKNOWN_BOUND, Omission, Scenario
@@ -69,7 +70,10 @@ def with_offer_to_list(omitted: Sequence[Omission], conditions: Conditions) -> l
         check.id for check in checks if not all(rule.liveness for rule in check.obligations)
     ]
     listed = [name for name in of_safety if name != "recovers"]
-    entries: Sequence[object] = listed or [{checks[0].id: {"bound": UNKNOWN_BOUND}}]
+    unbounded = [{check.id: {"bound": UNKNOWN_BOUND}} for check in checks if check.id in CHECKERS]
+    entries: Sequence[object] = listed or unbounded
+    if not entries:
+        return list(omitted)
     advice = f"to see what is lost, write `checks: {format_flow(['auto', *entries])}`"
     offer = with_advice(conditions.byzantine, advice)
     return [Omission(name, offer) for name, _ in omitted]

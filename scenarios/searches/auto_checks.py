@@ -6,12 +6,14 @@ cannot derive a bound for a class written from scratch, so a check keeps the sea
 
 from __future__ import annotations
 
+from collections.abc import Container
 from dataclasses import replace
 from typing import Any
 
 from splitbrain.scenarios.auto.needs import Needs
 from splitbrain.scenarios.checks.parse import parse_checks
 from splitbrain.scenarios.completion.conditions import Conditions, conditions_of, planned_end_us
+from splitbrain.scenarios.completion.detector_guarantees import longest_outage_us
 from splitbrain.scenarios.completion.exclusions import (
     can_be_seen,
     why_ruled_out,
@@ -24,6 +26,7 @@ from splitbrain.scenarios.releases import CURRENT
 from splitbrain.scenarios.runs.fault_entries import name_fault
 from splitbrain.scenarios.runs.fitting_record import FITTED, parse_fitting
 from splitbrain.sim.faults.faults import Crash
+from splitbrain.sim.units import parse_duration
 
 _ACCURACY = "eventual-strong-accuracy"
 _TIMELY = "timely-detection"
@@ -33,7 +36,7 @@ _MAX_LOSS = 0.4
 
 
 def checks_under_faults(
-    data: Raw, draft: Scenario, *, may_crash: bool
+    data: Raw, draft: Scenario, *, may_crash: bool, listed: Container[str] = ()
 ) -> tuple[list[Any], list[Omission]]:
     """Return the checks in a search's data that the faults of ``draft`` allow, and the others."""
     draft = replace(draft, release=CURRENT)  # a release restores events, but no wrong verdict
@@ -59,7 +62,25 @@ def checks_under_faults(
     lacks_accuracy = _ACCURACY in dict(omitted) and bool(conditions.lossy)
     if lacks_accuracy and can_be_seen(_TIMELY, draft, conditions):
         checks.append({_TIMELY: {"bound": UNKNOWN_BOUND}})
+    elif (bound := _bound_within_outage(data, draft)) and _ACCURACY not in dict(omitted):
+        # Completeness looks only at nodes that stay down, and accuracy limits the mistakes.
+        checks.append({_TIMELY: {"bound": bound, "max_mistake": bound}})
+    omitted = [omission for omission in omitted if omission.guarantee not in listed]
     return checks, with_offer_to_list(omitted, conditions)
+
+
+def _bound_within_outage(data: Raw, draft: Scenario) -> str:
+    """Return a detector's bound of completeness if a crash that ends outlasts it, or else ""."""
+    options = dict(map(split_entry, data["checks"]))
+    if _COMPLETENESS not in options or _TIMELY in options or _ACCURACY not in options:
+        return ""
+    bound: str = options[_COMPLETENESS]["bound"]
+    needed_us = bound_us = parse_duration(bound)
+    for fault in draft.faults:  # any other fault may start the bound again
+        length_us = (planned_end_us(fault, draft) or fault.at_us) - fault.at_us
+        if length_us and (fault.affects != "process" or fault.stops == "pause"):
+            needed_us += length_us + bound_us
+    return bound if longest_outage_us(draft) > needed_us else ""
 
 
 def _why_unfair(check: str, draft: Scenario, conditions: Conditions) -> str:

@@ -111,7 +111,8 @@ def _without_search(data: Raw, given: Raw, source: Path | None) -> tuple[Raw, li
             ends_us.append(draft.nemesis.latest_fault_end_us)
         data["duration"] = format_duration(max(ends_us) + time_for_checks(data, draft) + search_us)
         draft = _read_draft(data, source)  # now with any nemesis
-    checks, omitted = checks_under_faults(data, draft, may_crash=has_nemesis)
+    listed = [] if given["checks"] == AUTO else [split_entry(one)[0] for one in given["checks"]]
+    checks, omitted = checks_under_faults(data, draft, may_crash=has_nemesis, listed=listed)
     return {**data, "checks": checks}, omitted
 
 

@@ -7,6 +7,7 @@ import pytest
 import splitbrain as sb
 from splitbrain.scenarios.loader import load_scenario
 from splitbrain.scenarios.reading.overrides import parse_assignment
+from splitbrain.scenarios.reading.yaml import read_yaml
 from tests.scenarios.searches import scratch_protocols as own
 
 pytestmark = pytest.mark.moderate
@@ -289,6 +290,28 @@ def test_detector_whose_period_grows_at_each_mistake_holds_under_loss(loss):
     data = {"protocol": own.Pinger, "link": {"loss": loss}, "checks": "auto", "nodes": 4}
     data["faults"] = [{"at": "2s", "crash": "n2"}]
     assert all(sb.run(data, seed, trace=False).passed for seed in range(4))
+
+
+class Oblivious(own.Watcher):
+    def suspect(self, ctx, t):
+        if t.peer != "n3":
+            super().suspect(ctx, t)
+
+
+@pytest.mark.slow
+def test_auto_file_demands_that_a_long_outage_is_detected():
+    data = {"faults": [{"at": "1s", "for": "25s", "crash": "n3"}], "checks": "auto"}
+    assert sb.run({**data, "protocol": own.Watcher}, trace=False).passed
+    assert sb.run({**data, "protocol": Oblivious}, trace=False).verdict.rule == "detection-time"
+
+
+@pytest.mark.slow
+def test_checks_that_are_offered_after_a_wipe_are_not_offered_again():
+    faults = [{"at": "1s", "for": "2s", "crash": "n2"}, {"at": "2s", "disk": "n2", "fault": "wipe"}]
+    data = {"protocol": own.Watcher, "faults": faults, "checks": "auto"}
+    offer = sb.load(data).completion.omitted[0].why.split("`")[1]
+    listed = sb.load({**data, **read_yaml(offer.encode()).value})
+    assert len(listed.checks) == 2 and not listed.completion.omitted
 
 
 @pytest.mark.slow
