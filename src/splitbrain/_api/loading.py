@@ -127,11 +127,10 @@ def load_with(
 def _suggest_search(wanted: Mapping[str, Any], error: ScenarioError) -> None:
     """Raise an error that shows how to search a protocol, if a dict holds only its classes."""
     protocol = wanted["protocol"] if list(wanted) == ["protocol"] else wanted
-    is_kinds = isinstance(protocol, Mapping)
-    classes = list(protocol.values()) if is_kinds else [protocol]
+    classes = list(protocol.values()) if isinstance(protocol, Mapping) else [protocol]
     if not classes or not all(isinstance(cls, type) for cls in classes):
         return
-    if is_kinds:
+    if isinstance(protocol, Mapping):
         kinds = ", ".join(f'"{kind}": {cls.__name__}' for kind, cls in protocol.items())
         arguments = f'"{search_of_kinds(with_references(protocol))}", protocol={{{kinds}}}'
     else:

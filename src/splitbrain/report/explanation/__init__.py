@@ -133,7 +133,6 @@ def _explain_failure(
             diagnoses=_as_not_repeated(explanation.diagnoses or ()),
         )
     if run.on == "simulator":
-        explanation = _or_else(partial(with_legend_of_bytes, explanation, run), explanation)
         refusals = run.cluster.get_or_create_shared_state(Refusals)
         if refused := refusals.describe(explanation.time_us):
             explanation = with_diagnoses(explanation, refused)
@@ -190,6 +189,7 @@ def _explain_recorded(run: RunResult, kind: str, rerun: bool, try_faults: bool) 
     explanation = _or_else(partial(with_locations, explanation, run, events, repeat), explanation)
     needless = witness.trials.needless
     explanation = _or_else(partial(with_causes, explanation, run, events, needless), explanation)
+    explanation = _or_else(partial(with_legend_of_bytes, explanation, run, events), explanation)
     explanation = with_exception(explanation, run)
     return with_threads(explanation, run)
 

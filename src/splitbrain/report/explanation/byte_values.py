@@ -6,7 +6,6 @@ knows the type, from the values in its calls and processes.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Mapping
 from dataclasses import fields, is_dataclass
 from typing import TYPE_CHECKING, Any
@@ -16,21 +15,26 @@ from splitbrain.protocols.step import field_names
 from splitbrain.report.explanation.model import Explanation, with_diagnoses
 
 if TYPE_CHECKING:
+    from splitbrain.report.trace_index import LazyEvents
     from splitbrain.scenarios.runs.result import RunResult
 
 _MAX_LISTED = 4
 _MAX_LENGTH = 30
-_HEX_WORD = re.compile(r"(?<![\w.])[0-9a-f]+(?![\w.])")
 
 
-def with_legend_of_bytes(explanation: Explanation, run: RunResult) -> Explanation:
+def with_legend_of_bytes(
+    explanation: Explanation, run: RunResult, events: LazyEvents
+) -> Explanation:
     """Add a line that decodes the bytes in the steps, beginning with the last step."""
+    if run.on != "simulator":
+        return explanation
     values: list[Any] = [(call.call, call.outcome) for call in run.cluster.history]
     for node in run.cluster.nodes.values():
         if node.guest is None:  # a program's packets are shown as text
             values += (getattr(node.process, name, None) for name in field_names(node.process))
-    by_hex = {value.hex(): value for value in _bytes_in(tuple(values))}
-    words = (word for step in reversed(explanation.steps) for word in _HEX_WORD.findall(step.text))
+    by_hex = {leaf.hex(): leaf for leaf in _leaves(values) if isinstance(leaf, bytes) and leaf}
+    steps = [events[step.event] for step in reversed(explanation.steps)]
+    words = (leaf for leaf in _leaves(steps) if isinstance(leaf, str))
     entries = [
         f"{truncate(word, _MAX_LENGTH)} is {truncate(repr(by_hex[word]), _MAX_LENGTH)}"
         for word in dict.fromkeys(words)
@@ -42,13 +46,14 @@ def with_legend_of_bytes(explanation: Explanation, run: RunResult) -> Explanatio
     return with_diagnoses(explanation, legend)
 
 
-def _bytes_in(value: Any) -> Iterator[bytes]:
-    if isinstance(value, bytes):
-        yield value
-    elif isinstance(value, tuple | frozenset):
+def _leaves(value: Any) -> Iterator[Any]:
+    """Yield the scalars in a value, but not a map's keys, which a trace shows as Python does."""
+    if isinstance(value, list | tuple | frozenset):
         for part in value:
-            yield from _bytes_in(part)
+            yield from _leaves(part)
     elif isinstance(value, Mapping):
-        yield from _bytes_in(tuple(value.values()))  # a trace shows the keys as Python does
+        yield from _leaves(list(value.values()))
     elif is_dataclass(value) and not isinstance(value, type):
-        yield from _bytes_in(tuple(getattr(value, field.name, None) for field in fields(value)))
+        yield from _leaves([getattr(value, field.name, None) for field in fields(value)])
+    else:
+        yield value
