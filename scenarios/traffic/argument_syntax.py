@@ -4,8 +4,8 @@ Suppose that ``Draw`` takes ``shape: Point | Circle`` and ``label: bytes``. A wo
 
     with: {shape: {$: Point, x: 1, y: 2}, label: origin}
 
-A message or a named tuple is a mapping of its fields, and ``$`` may name its class, as it does in a
-trace. Bytes are a string, which is encoded as UTF-8, or a list of numbers. A process may hold only
+A message is a mapping of its fields, and ``$`` may name its class, as it does in a trace. Bytes are
+a string, which is encoded as UTF-8, or a list of numbers. A process may hold only
 immutable values, so a ``list``, ``set`` or ``dict`` becomes a tuple, a frozenset or a `Map`.
 """
 
@@ -35,16 +35,15 @@ def parse_argument(name: str, annotation: Any, value: object) -> Any:
 
 
 def is_record(annotation: object) -> bool:
-    """Return whether an annotation is a frozen dataclass, such as a message, or a named tuple."""
-    if not isinstance(annotation, type):
-        return False
-    return is_value_class(annotation) or hasattr(annotation, "_field_defaults")
+    """Return whether an annotation is a frozen dataclass, such as a message.
+
+    A named tuple is none, because neither a message nor a field can hold one.
+    """
+    return isinstance(annotation, type) and is_value_class(annotation)
 
 
 def record_fields(cls: Any) -> dict[str, Any]:
     """Return the default of each argument of a record's constructor, which may be `MISSING`."""
-    if not is_value_class(cls):
-        return {name: cls._field_defaults.get(name, MISSING) for name in cls._fields}
     return {
         one.name: one.default if one.default_factory is MISSING else one.default_factory()
         for one in fields(cls)
@@ -68,6 +67,20 @@ def immutable_form(annotation: Any) -> Any:
     return origin if is_record(origin) else annotation
 
 
+def _fits_parameter(annotation: Any, duration: bool, value: object) -> bool:
+    try:
+        ScenarioParser().syntax(annotation, duration).read(value)
+    except ValueError:
+        return False
+    return True
+
+
+def _names_class(value: object) -> bool:
+    if isinstance(value, abc.Mapping):
+        return CLASS_KEY in value or any(map(_names_class, value.values()))
+    return isinstance(value, list | tuple) and any(map(_names_class, value))
+
+
 class _ArgumentParser(ScenarioParser):
     def syntax(self, annotation: Any, duration: bool = False) -> ValueSyntax:
         """Return the parser for an annotation. No schema describes an operation's arguments."""
@@ -77,7 +90,7 @@ class _ArgumentParser(ScenarioParser):
             # Bytes come last, because a string or a list can be read as them too.
             ordered = sorted(items, key=lambda member: member is bytes)
             members = {member: self.syntax(member, duration) for member in ordered}
-            return ValueSyntax(partial(self._member, members), {})
+            return ValueSyntax(partial(self._member, members, duration), {})
         if origin is Map and immutable_form(items[0]) is int:
             with_text_keys = super().syntax(annotation, duration)
             return ValueSyntax(lambda value: self._numbered(with_text_keys.read(value)), {})
@@ -87,12 +100,17 @@ class _ArgumentParser(ScenarioParser):
             return ValueSyntax(partial(self._record, annotation), {})
         return super().syntax(annotation, duration)
 
-    def _member(self, members: abc.Mapping[Any, ValueSyntax], value: object) -> Any:
+    def _member(self, members: abc.Mapping[Any, ValueSyntax], duration: bool, value: object) -> Any:
         named = value.get(CLASS_KEY) if isinstance(value, abc.Mapping) else None
         for member, syntax in members.items():
             if is_record(member) and member.__name__ == named:
                 return syntax.read(value)
-        return self._union(members, value)
+        # `{x: 1}` is a Map in `Point | Map[str, int]`, as it was before a file could write a Point.
+        # So the types that a parameter may have come first, unless the value names a class.
+        plain = [member for member in members if _fits_parameter(member, duration, value)]
+        others = [member for member in members if member not in plain]
+        ordered = [*others, *plain] if _names_class(value) else [*plain, *others]
+        return self._union({member: members[member] for member in ordered}, value)
 
     def _numbered(self, mapping: Map[str, Any]) -> Map[int, Any]:
         try:

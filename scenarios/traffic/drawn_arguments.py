@@ -8,29 +8,23 @@ The annotations cannot say which is which. We go by the names in `PAYLOADS`, whi
 
 from __future__ import annotations
 
-import ast
-import inspect
-import re
-import sys
 from collections.abc import Collection, Sequence
 from contextlib import suppress
 from dataclasses import MISSING, dataclass
 from enum import Enum
-from functools import cache
 from random import Random
-from textwrap import dedent
-from types import NoneType, SimpleNamespace, UnionType
-from typing import Any, Literal, NamedTuple, Union, get_args, get_origin, get_type_hints
+from types import NoneType, UnionType
+from typing import Any, Literal, NamedTuple, Union, get_args, get_origin
 
 from splitbrain._runtime.parameters import written_name
 from splitbrain.protocols.values import Map, NodeId
-from splitbrain.scenarios.process.class_loading import hints_of
 from splitbrain.scenarios.traffic.argument_syntax import (
     CLASS_KEY,
     immutable_form,
     is_record,
     record_fields,
 )
+from splitbrain.scenarios.traffic.node_annotations import Node, hints_with_nodes
 from splitbrain.sim.units import format_duration
 from splitbrain.sim.validation import FieldError
 
@@ -47,17 +41,12 @@ _DRAWABLE = (
 )
 
 
-class _Node(str):
-    """Stands for `NodeId` in an annotation."""
-
-    __slots__ = ()
-
-
 class _Field(NamedTuple):
     owner: type
     name: str
     default: Any
     depth: int
+    is_in_union: bool = False  # then a message names its class, or it might be read as a Map
 
 
 @dataclass(slots=True)
@@ -88,7 +77,10 @@ class ArgumentSampler:
         """
         drawn = {}
         for name, default in record_fields(cls).items():
-            field, annotation = _Field(cls, name, default, depth), _hints(cls).get(name, Any)
+            field, annotation = (
+                _Field(cls, name, default, depth),
+                hints_with_nodes(cls).get(name, Any),
+            )
             if default is MISSING:
                 drawn[written_name(name)] = self._value(annotation, field)
             elif self.varies_defaults and self.rng.random() < 0.5:
@@ -105,8 +97,7 @@ class ArgumentSampler:
         if origin in (Union, UnionType):
             simple = [member for member in items if not is_record(member)]
             member = self.rng.choice(simple if is_deep and simple else items)
-            value = self._value(member, field)
-            return {CLASS_KEY: member.__name__, **value} if is_record(member) else value
+            return self._value(member, field._replace(is_in_union=True))
         if origin is Literal and all(type(one) in (str, int, bool, NoneType) for one in items):
             return self.rng.choice(items)
         if origin is tuple and items[-1] is not ...:
@@ -115,12 +106,13 @@ class ArgumentSampler:
             values = [self._value(items[0], inner) for _ in range(count)]
             # A list of nodes or keys usually stands for a set of them.
             return [one for index, one in enumerate(values) if one not in values[:index]]
-        if origin is Map and immutable_form(items[0]) in (str, int, _Node, Any):
+        if origin is Map and immutable_form(items[0]) in (str, int, Node, Any):
             key = inner._replace(name="key", default=MISSING)
             keys = [str(self._value(items[0], key)) for _ in range(count)]
             return {one: self._value(items[1], inner) for one in keys}
         if is_record(annotation) and field.depth < 4 * _MAX_DEPTH:
-            return self.arguments(annotation, inner.depth)
+            value = self.arguments(annotation, inner.depth)
+            return {CLASS_KEY: annotation.__name__, **value} if field.is_in_union else value
         return self._scalar(annotation, field)
 
     def _scalar(self, annotation: Any, field: _Field) -> Any:
@@ -129,7 +121,7 @@ class ArgumentSampler:
             return None
         if annotation is bool:
             return choice((False, True))
-        if annotation is _Node:
+        if annotation is Node:
             return choice(self.nodes)
         if isinstance(annotation, type) and issubclass(annotation, Enum):
             return choice(list(annotation)).name.lower()
@@ -145,6 +137,8 @@ class ArgumentSampler:
             number = self._number(field, may_repeat=True)
             return number if annotation is int else number / 4
         hint = "give it a default, or list the calls with --set 'workload=[…]'"
+        if isinstance(annotation, type) and issubclass(annotation, tuple):
+            hint = f"no message can hold a named tuple; make {annotation.__name__} an `@sb.message`"
         given = f"{field.owner.__name__}.{field.name}"
         raise FieldError(given, f"an argument that is {_DRAWABLE}", path=("protocol",), hint=hint)
 
@@ -154,32 +148,3 @@ class ArgumentSampler:
             return self.rng.randrange(1, _POOL + 1)
         self.payloads += 1
         return self.payloads
-
-
-@cache
-def _hints(cls: type) -> dict[str, Any]:
-    """Return a class's type hints, with `_Node` in the place of `NodeId`.
-
-    At run time, `NodeId` is only another name for ``str``, so we evaluate the source again.
-    """
-    hints = dict(hints_of(cls))
-    for base in reversed(cls.__mro__[:-1]):
-        for name, written in _written_annotations(base).items():
-            marked, count = re.subn(r"\b(\w+\.)*NodeId\b", _Node.__name__, written)
-            if count:
-                scope = {**vars(sys.modules[base.__module__]), _Node.__name__: _Node}
-                with suppress(NameError):  # it uses a local variable
-                    hints |= get_type_hints(SimpleNamespace(__annotations__={name: marked}), scope)
-    return hints
-
-
-def _written_annotations(cls: type) -> dict[str, str]:
-    try:
-        (definition,) = ast.parse(dedent(inspect.getsource(cls))).body
-    except (OSError, TypeError, SyntaxError):  # there is no source, as in a notebook
-        return {name: str(one) for name, one in inspect.get_annotations(cls).items()}
-    return {
-        ast.unparse(line.target): ast.unparse(line.annotation)
-        for line in ast.iter_child_nodes(definition)
-        if isinstance(line, ast.AnnAssign)
-    }

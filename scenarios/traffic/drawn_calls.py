@@ -28,6 +28,7 @@ _GAPS = (0.1, 0.3, 1, 3)  # the mean time between two bursts, in time scales
 _SPREADS = (0, 0.1, 0.3, 1, 2)  # the length of a burst, in round trips
 _SHARE_COLLIDING = 0.7  # of the seeds: the first burst calls one operation at most of the nodes
 _ATTEMPTS = 20
+_TRIAL_DRAWS = 50
 
 
 def operations_in(kinds: Kinds) -> list[type]:
@@ -41,6 +42,10 @@ def sample_calls(kinds: Kinds, scale_us: int) -> list[Entry]:
     Raises:
         FieldError: If the arguments of an operation cannot be drawn.
     """
+    # A union may have one member that cannot be drawn. Report that now, and not in some seed.
+    trial = ArgumentSampler(Random(0), _nodes(kinds), scale_us)
+    for operation in operations_in(kinds) * _TRIAL_DRAWS:
+        trial.arguments(operation)
     sampler = ArgumentSampler(Random(0), _nodes(kinds), scale_us)
     return [
         _entry(sampler, operation, node, scales * scale_us)

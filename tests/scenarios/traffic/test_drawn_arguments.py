@@ -10,12 +10,14 @@ from typing import Any, Literal, NamedTuple, NewType, Union, get_args, get_origi
 import pytest
 
 import splitbrain as sb
-from splitbrain.protocols.canonical import describe_mutability
+from splitbrain.protocols.canonical import describe_mutability, encode, to_json_data
 from splitbrain.scenarios.reading.yaml import read_yaml, yaml_text
 from splitbrain.scenarios.traffic.argument_syntax import parse_argument
 from splitbrain.scenarios.traffic.drawn_arguments import PAYLOADS, ArgumentSampler
 from splitbrain.scenarios.traffic.workload import parse_operation, substitute_index
 from splitbrain.sim.validation import FieldError
+from tests.scenarios.traffic import node_aliases
+from tests.scenarios.traffic.node_aliases import Peer as Imported
 
 NODES = ("n1", "n2")
 Ballot = NewType("Ballot", int)
@@ -26,7 +28,12 @@ class Side(enum.Enum):
     OFF = 2
 
 
-class Pair(NamedTuple):
+class Named(NamedTuple):
+    left: int
+
+
+@sb.message
+class Pair:
     left: int
     right: str = "r"
 
@@ -100,6 +107,8 @@ def test_drawn_arguments_have_their_type_after_the_round_trip(seed):
         assert call == parse_operation(operation, drawn)
         assert has_type(call, operation)
         assert describe_mutability(call) is None
+        assert encode(call)
+        assert to_json_data(call)
 
 
 @sb.operation
@@ -116,6 +125,37 @@ def test_node_ids_are_told_from_other_strings():
     moves = draw(Move)
     assert {move.to for move in moves} == set(NODES)
     assert all(node in NODES and text not in NODES for move in moves for node, text in move.route)
+
+
+Neighbour = sb.NodeId
+Stamp = tuple[Ballot, Neighbour]
+Label = str
+
+
+@sb.operation
+class Forward:
+    near: Neighbour
+    stamp: Stamp
+    imported: Imported
+    route: node_aliases.Route
+    host: "node_aliases.Host"
+    label: Label
+    word: Literal["Neighbour"]
+
+
+def test_aliases_of_node_ids_are_followed():
+    for call in draw(Forward):
+        assert {call.near, call.stamp[1], call.imported, *call.route, call.host} <= set(NODES)
+        assert call.label not in NODES
+        assert call.word == "Neighbour"
+
+
+@pytest.mark.parametrize("other", [Any, sb.Map[str, int], tuple[sb.Map[str, int], ...]])
+def test_a_drawn_message_is_not_read_as_a_map(other):
+    operation = make_dataclass("Call", [("one", other | Up | tuple[Down, ...])], frozen=True)
+    values = [call.one for call in draw(operation)]
+    assert any(type(value) is Up for value in values)
+    assert any(type(value) is tuple and type(value[0]) is Down for value in values)
 
 
 def test_members_of_a_union_with_the_same_fields_both_occur():
@@ -155,6 +195,12 @@ def test_argument_that_cannot_be_drawn_is_named():
         (bytes | str, "a", "a"),
         (Up | Down, {"$": "Down", "by": 1}, Down(1)),
         (Pair, {"left": 1}, Pair(1, "r")),
+        (Up | sb.Map[str, int], {"by": 1}, sb.Map({"by": 1})),
+        (Up | Any, {"by": 1}, sb.Map({"by": 1})),
+        (tuple[Up, ...] | Any, [{"by": 1}], (sb.Map({"by": 1}),)),
+        (Up | sb.Map[str, bool], {"by": 7}, Up(7)),
+        (Up | Any, {"$": "Up", "by": 1}, Up(1)),
+        (Named | None, None, None),
     ],
 )
 def test_written_argument_is_read(annotation, written, expected):
@@ -167,6 +213,7 @@ def test_written_argument_is_read(annotation, written, expected):
         (bytes, [256]),
         (bytes, 3),
         (Up, {}),
+        (Named, {"left": 1}),
         (Up, {"$": "Down", "by": 1}),
         (dict[int, int], {"a": 1}),
     ],

@@ -1,0 +1,9 @@
+"""Aliases of node ids, for another module to import."""
+
+from typing import NewType, TypeAlias
+
+from splitbrain import NodeId as Id
+
+Peer: TypeAlias = Id
+Route = tuple[Peer, ...]
+Host = NewType("Host", Peer)
