@@ -105,7 +105,8 @@ def assumes(
     Args:
         needs_back: The nodes without which the properties under ``eventually`` cannot hold, and
             which must therefore restart after a crash: ``"all"``, or one or several kinds of node.
-            By default, a minority of each kind may stay down.
+            If a class runs alone, any name means all nodes. By default, a minority of each kind
+            may stay down.
         **assumptions: Any of ``crashes`` (``"none"``, ``"stop"`` or ``"recover"``), ``fifo``,
             ``duplicates``, ``loss``, ``max_delay`` (µs), ``max_failures``, ``max_clock_skew`` (µs),
             ``clock_steps``, ``max_drift`` (ppm), ``max_fsync`` (µs), ``resets`` and

@@ -435,6 +435,11 @@ class Release(NamedTuple):
         return self >= (1, 3)
 
     @property
+    def keeps_size_for_own_crashes(self) -> bool:
+        """Whether a search gets no small cluster if its user lists a crash that lasts."""
+        return self >= (1, 3)
+
+    @property
     def unifies_auto_checks(self) -> bool:
         """Whether ``checks: auto`` takes a fault to end when it does, however that is written.
 

@@ -11,13 +11,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from splitbrain.protocols.assumptions import needed_kinds
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.auto.fault_model import FaultModel
 from splitbrain.scenarios.auto.load import Load
 from splitbrain.scenarios.auto.sampling import Sampler
 from splitbrain.scenarios.auto.timeline import Timeline
+from splitbrain.scenarios.checks.needed_nodes import why_not_owed
 from splitbrain.scenarios.model import Scenario
 from splitbrain.sim.faults.faults import Crash, Fault, Link, Partition, Trigger, node_targets
 from splitbrain.sim.faults.targets import ALL, TRIGGER
@@ -36,7 +36,7 @@ _MAX_SPLITS = 10
 
 def may_stay_down(scenario: Scenario, model: FaultModel) -> list[tuple[list[NodeId], int]]:
     """Return each kind's nodes that may crash for good, and how many of them: a minority."""
-    needed = needed_kinds(scenario.kinds.classes)
+    needed = scenario.kinds.needed_back
     minorities = zip(scenario.kinds, model.minorities("stop", "recover"), strict=True)
     return [
         (nodes, size)
@@ -61,7 +61,7 @@ class GeneralFaults:
         Unless ours are ``is_only_added``, as in an environment, they may replace the ``others``.
         """
         if self.load.scenario.faults:  # with the user's crashes, ours could take a majority down
-            return [*others], self.line
+            return [*self._without_unowed_crashes(others)], self.line
         crashes = [*self._lasting_crashes()]
         limit = self.model.assumptions.max_failures
         may_restart = (
@@ -89,6 +89,17 @@ class GeneralFaults:
         duration_us = self.line.duration_us + heal_us - self.line.heal_us
         line = replace(self.line, heal_us=heal_us, duration_us=duration_us)
         return sorted([*kept, *own], key=lambda fault: fault.at_us), line
+
+    def _without_unowed_crashes(self, faults: Sequence[Fault]) -> Iterator[Fault]:
+        """Leave out each lasting crash of the nemesis that would excuse the class's liveness."""
+        down: set[NodeId] = set()
+        for fault in faults:
+            if isinstance(fault, Crash) and fault.until_us is None:
+                nodes = {target.name for target in fault.targets}
+                if why_not_owed(self.load.scenario.kinds, down | nodes):
+                    continue
+                down |= nodes
+            yield fault
 
     def _lasting_crashes(self) -> Iterator[Crash]:
         """Crash a minority for good, each node at some time or in the middle of a broadcast."""

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from copy import copy
 from dataclasses import dataclass, replace
+from functools import partial
 from random import Random
 from typing import Any
 
@@ -30,7 +31,7 @@ from splitbrain.scenarios.auto.sampling import Sampler
 from splitbrain.scenarios.auto.small_clusters import (
     describe_sizes,
     is_tested_by_listed_crashes,
-    resized_for_seed,
+    resized,
     untried_sizes,
     wants_small_clusters,
 )
@@ -43,7 +44,11 @@ from splitbrain.scenarios.auto.timeline import (
 from splitbrain.scenarios.auto.write_bursts import draw_write_burst, is_burst_seed, may_burst
 from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.process.node_kinds import Kinds
-from splitbrain.scenarios.reading.drawn_configurations import keep_replaced, read_with_draw
+from splitbrain.scenarios.reading.drawn_configurations import (
+    keep_replaced,
+    read_with_draw,
+    with_drawn_calls,
+)
 from splitbrain.scenarios.reading.environments import Environment, environment_of
 from splitbrain.scenarios.runs.fitting_record import is_general_search
 from splitbrain.scenarios.runs.nemesis_plan import with_drawn_pause_order, with_interleaving
@@ -112,8 +117,16 @@ class AutoSettings:
             shorten_load(load, line, pilot, scale_us, short_load_draw)
         return self._to_value(load, line, faults, clocks)
 
-    def generate_in(self, environment: Environment, rng: Random) -> dict[str, Any]:
-        """Draw a scenario as `generate` does, but with the load and faults of an environment."""
+    def generate_in(
+        self,
+        environment: Environment,
+        rng: Random,
+        with_calls: Callable[[Scenario], Scenario] | None = None,
+    ) -> dict[str, Any]:
+        """Draw a scenario as `generate` does, but with the load and faults of an environment.
+
+        A small cluster loses the calls that name an absent node, so ``with_calls`` may draw others.
+        """
         if environment.is_storm:
             if self.model.is_asynchronous:
                 return self._generate_storm(environment, rng)
@@ -121,9 +134,9 @@ class AutoSettings:
         names = []
         settings = self
         if environment.nodes in self.pilot.small_sizes and (
-            small := resized_for_seed(self.scenario, environment)
+            small := resized(self.scenario, environment)
         ):
-            settings = replace(self, scenario=small)
+            settings = replace(self, scenario=with_calls(small) if with_calls else small)
             names.append(describe_sizes(len(small.nodes)))
         scenario, model, scale_us = settings.scenario, settings.model, self.time_scale_us
         draw = self._sampler(rng)
@@ -377,7 +390,7 @@ class AutoNemesis:
                 environment = replace(environment, nodes=None, may_pin_clients=False)
             # An environment's times must suit the protocol, so it ignores a drawn time scale.
             settings = replace(settings, scenario=_with_scale(drawn, base, environment))
-            raw = settings.generate_in(environment, rng)
+            raw = settings.generate_in(environment, rng, partial(with_drawn_calls, base, seed=seed))
         else:
             raw = settings.generate(rng, vary_load=as_loaded, seed=seed)
         concrete = read_with_draw(raw, scenario.source)

@@ -25,7 +25,7 @@ from splitbrain.scenarios.checks.service_limits import is_raft
 from splitbrain.scenarios.model import CheckSpec, Scenario
 from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.reading.draw_syntax import SMALL_CLUSTERS, parse_draw
-from splitbrain.scenarios.reading.drawn_configurations import read_with_draw
+from splitbrain.scenarios.reading.drawn_configurations import read_with_draw, with_drawn_calls
 from splitbrain.scenarios.reading.environments import Environment, fixed_paths
 from splitbrain.scenarios.reading.setting_paths import Raw, values_at
 from splitbrain.scenarios.reading.switched_off import is_off
@@ -35,7 +35,7 @@ from splitbrain.scenarios.runs.fitting_record import is_general_search
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.verdict.control import as_bundled
 from splitbrain.scenarios.verdict.simulator import silence
-from splitbrain.sim.faults.faults import Crash
+from splitbrain.sim.faults.faults import Crash, Recover
 from splitbrain.sim.faults.plan import Plan
 from splitbrain.sim.validation import FieldError
 
@@ -147,6 +147,8 @@ def _works_without_faults(scenario: Scenario, size: int) -> bool:
     small = resized(scenario, Environment(nodes=size, fixed=fixed_paths(scenario) or ()))
     if small is None:
         return False
+    if not small.workload:  # each of the pilot's calls may have named an absent node
+        small = with_drawn_calls(scenario, small, seed=0)
     calm = replace(small, nemesis=None, faults=Plan(), metrics=(), sometimes={})
     if not scenario.release.keeps_size_for_own_code:
         return _passes_as_in_1_2(calm)
@@ -181,17 +183,25 @@ def _run(calm: Scenario) -> RunResult:
         return run_scenario(calm, 0, trace=False, raises=False, probing="never")
 
 
-def resized_for_seed(scenario: Scenario, environment: Environment) -> Scenario | None:
-    """Like `resized`, but keep the size if all of a general search's calls name absent nodes."""
-    small = resized(scenario, environment)
-    if small is not None and is_general_search(scenario) and scenario.workload:
-        return small if small.workload else None
-    return small
+def _has_users_lasting_crash(scenario: Scenario, environment: Environment) -> bool:
+    """Return whether the user keeps a node down. One or two nodes then have no majority."""
+    if not scenario.release.keeps_size_for_own_crashes or environment.may_change("faults"):
+        return False
+    faults = scenario.faults.faults
+    recoveries_us = [one.at_us for one in faults if isinstance(one, Recover)]
+    return any(
+        isinstance(one, Crash)
+        and one.until_us is None
+        and not any(at_us > one.at_us for at_us in recoveries_us)
+        for one in faults
+    )
 
 
 def resized(scenario: Scenario, environment: Environment) -> Scenario | None:
     """Return a scenario with only its first nodes, or None if it cannot do without the others."""
     assert environment.nodes is not None
+    if _has_users_lasting_crash(scenario, environment):
+        return None
     absent = scenario.nodes[environment.nodes :]
     raw: Raw = {**scenario.raw, "draw": None, "nodes": environment.nodes}
     for key in _BY_NODE:

@@ -18,7 +18,6 @@ from contextlib import suppress
 from typing import Any, NamedTuple
 
 from splitbrain._runtime.error_attribution import definition
-from splitbrain.protocols.assumptions import needed_kinds
 from splitbrain.protocols.contract import DeclaredProperty, properties_of
 from splitbrain.protocols.values import MS
 from splitbrain.scenarios.check_origins import DERIVED, listed_checks, with_origin
@@ -27,7 +26,6 @@ from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.model import CheckSpec, Scenario, split_entry
 from splitbrain.scenarios.process.class_loading import Protocol, invariant_of
 from splitbrain.scenarios.process.node_kinds import Kinds, parse_kinds
-from splitbrain.sim.faults.faults import Crash
 from splitbrain.sim.units import format_duration, parse_duration
 from splitbrain.sim.validation import FieldError, did_you_mean
 
@@ -133,15 +131,10 @@ def with_declared_checks(
 def without_unowed_checks(raw: Raw, scenario: Scenario) -> Raw | None:
     """Remove the functions of ``eventually`` if a fault of ``scenario`` blocks for ever.
 
-    They are owed only once the faults are over, which for a class that needs its nodes back
-    includes the crashes. Return None if there is nothing to remove.
+    They are owed only once the faults are over. Return None if there is nothing to remove.
+    Which nodes stay down is known only after the run, so `needed_nodes` decides about crashes.
     """
-    lasting = [one for one in scenario.faults if one.until_us is None]
-    stays_down = scenario.assumptions.get("crashes") == "stop" or any(
-        isinstance(one, Crash) for one in lasting
-    )
-    lacks_nodes = stays_down and needed_kinds(scenario.right.classes)
-    if not (lacks_nodes or any(one.without_end == "blocks" for one in lasting)):
+    if not any(one.until_us is None and one.without_end == "blocks" for one in scenario.faults):
         return None
     unowed = [one for one in declared_in(scenario.right) if one.check == _CHECK_OF["eventually"]]
     listed = raw.get("checks") or []

@@ -23,7 +23,11 @@ from splitbrain.scenarios.checks.deadline_advice import (
 from splitbrain.scenarios.checks.deadlines import NamedResults, evaluate_by_either_deadline
 from splitbrain.scenarios.checks.definition import Check, display_name, requires_bound
 from splitbrain.scenarios.checks.failed_operations import with_failures
-from splitbrain.scenarios.checks.needed_nodes import with_crashes_advice, with_needs_back_advice
+from splitbrain.scenarios.checks.needed_nodes import (
+    with_crashes_advice,
+    with_needs_back_advice,
+    withdraw_if_not_owed,
+)
 from splitbrain.scenarios.checks.registry import CHECKS, parameters_with_defaults, watch_keys_of
 from splitbrain.scenarios.checks.search_budget import DEFERRAL, announcing
 from splitbrain.scenarios.model import UNKNOWN_BOUND
@@ -138,6 +142,7 @@ def evaluate_checks(run: RunResult) -> list[tuple[str, Result]]:
             named = _as_seen(run, spec, named)
         named = [(name, withdraw_if_bound_is_untested(run, spec, result)) for name, result in named]
         named = [(name, _withdraw_if_ambiguous(run, check, result)) for name, result in named]
+        named = [(name, withdraw_if_not_owed(run, spec, result)) for name, result in named]
         named = [(name, with_crashes_advice(run, result)) for name, result in named]
         named = [(name, with_needs_back_advice(run, spec, result)) for name, result in named]
         results += [(name, _withdraw_if_unread(check, result, unread)) for name, result in named]

@@ -14,6 +14,7 @@ from dataclasses import dataclass, replace
 from enum import Enum
 from typing import get_args
 
+from splitbrain.protocols.assumptions import needed_kinds
 from splitbrain.protocols.clients.messages import Request
 from splitbrain.protocols.clients.session_client import SessionClient
 from splitbrain.protocols.spec import spec_of
@@ -68,6 +69,15 @@ class Kinds:
     def named(self) -> dict[str, tuple[NodeId, ...]]:
         """The node ids of each named group of nodes; empty if the scenario defines no groups."""
         return {kind.name: kind.nodes for kind in self.each if kind.name}
+
+    @property
+    def needed_back(self) -> set[str]:
+        """The kinds whose crashed nodes must restart, by ``needs_back``. It may include "all".
+
+        The kind of a class that runs alone has no name, so any name may mean its nodes.
+        """
+        needed = needed_kinds(self.classes)
+        return {"all"} if needed and not self.named else needed
 
     def at(self, node: NodeId | None) -> tuple[Kind, ...]:
         """Return the node kinds that ``node`` may belong to, as a tuple.

@@ -155,6 +155,16 @@ def keep_replaced(loaded: Scenario, scenario: Scenario, concrete: Scenario) -> S
     return replace(concrete, **replaced)
 
 
+def with_drawn_calls(search: Scenario, concrete: Scenario, seed: int) -> Scenario:
+    """Draw a workload for the nodes of ``concrete``, if the search asks for that."""
+    if not (entry := (search.raw.get("draw") or {}).get(DRAWN_CALLS)):
+        return concrete
+    kinds, round_trip_us = concrete.kinds, parse_duration(entry["round_trip"])
+    calls = draw_calls(kinds, concrete.duration_us, round_trip_us, Streams(seed)["calls"])
+    workload = parse_workload(calls, kinds=kinds, nodes=None, duration_us=None)
+    return replace(concrete, workload=workload, raw={**concrete.raw, "workload": calls})
+
+
 @dataclass(frozen=True, eq=False)
 class _ConfigurationSpace:
     base: Scenario
@@ -175,7 +185,9 @@ class _ConfigurationSpace:
             indexes = self._in_environment(indexes, environment)
         choices = tuple(indexes.get(name) for name in entries)
         if self.known is not None and choices in self.known:
-            return keep_replaced(self.base, scenario, self._with_calls(self.known[choices], seed))
+            return keep_replaced(
+                self.base, scenario, with_drawn_calls(self.base, self.known[choices], seed)
+            )
         chosen = {name: entries[name][index] for name, index in indexes.items()}
         settings = _merge(chosen[name] for name in self.dimensions if name in chosen)
         cases = {name: AimedCase.parse(chosen[name]) for name in self.aimed if name in chosen}
@@ -193,16 +205,7 @@ class _ConfigurationSpace:
             concrete = read_with_draw(raw, self.base.source)
         if self.known is not None:
             self.known[choices] = concrete
-        return keep_replaced(self.base, scenario, self._with_calls(concrete, seed))
-
-    def _with_calls(self, concrete: Scenario, seed: int) -> Scenario:
-        """Draw the workload, if the search asks for that. It depends on the drawn nodes."""
-        if not (entry := self.base.raw["draw"].get(DRAWN_CALLS)):
-            return concrete
-        kinds, round_trip_us = concrete.kinds, parse_duration(entry["round_trip"])
-        calls = draw_calls(kinds, concrete.duration_us, round_trip_us, Streams(seed)["calls"])
-        workload = parse_workload(calls, kinds=kinds, nodes=None, duration_us=None)
-        return replace(concrete, workload=workload, raw={**concrete.raw, "workload": calls})
+        return keep_replaced(self.base, scenario, with_drawn_calls(self.base, concrete, seed))
 
     def _in_environment(self, indexes: dict[str, int], environment: Environment) -> dict[str, int]:
         """Leave out the aimed cases, and the options that an environment keeps at their default."""

@@ -7,7 +7,6 @@ from enum import StrEnum
 
 from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain._runtime.text import join_with_and, join_with_or
-from splitbrain.protocols.assumptions import needed_kinds
 from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.model import CheckSpec, Scenario, split_entry
 from splitbrain.sim.validation import format_flow
@@ -61,7 +60,7 @@ def family_remark(
     if demands:
         subject = ": it" if is_general else ", which"
         note += f"{subject} must {join_with_and(list(dict.fromkeys(demands)))}"
-    if is_general and (needed := sorted(needed_kinds(scenario.right.classes))):
+    if is_general and (needed := sorted(scenario.right.needed_back)):
         nodes = "nodes" if "all" in needed else f"nodes of the kind {join_with_or(needed)}"
         note += f", provided that crashed {nodes} come back"
     if refused:

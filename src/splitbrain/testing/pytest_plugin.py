@@ -216,7 +216,7 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
     ) -> RunResult:
         from splitbrain.scenarios.auto.easy_cases import is_fault_free
         from splitbrain.scenarios.auto.small_clusters import for_test
-        from splitbrain.search.campaign.decided_checks import DecidedChecks
+        from splitbrain.search.campaign.decided_checks import DecidedChecks, lacks_nodes
         from splitbrain.search.campaign.tally import (
             decision_fields,
             is_fault_free_seed,
@@ -268,7 +268,7 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
                     return result
                 if is_fault_free_seed(result):
                     vacuous_seeds.skip_if_among_others(request.node, result)
-                if result.scenario.environment is not None:
+                if result.scenario.environment is not None or lacks_nodes(decision_fields(result)):
                     # It may be too harsh for a check, which the other seeds must then test.
                     if len(seeds) > 1:
                         harsh.append(result)

@@ -107,9 +107,15 @@ class VacuousSeeds:
 
     def skip_if_among_others(self, item: pytest.Item, run: RunResult) -> None:
         """Skip the case of a run that may be vacuous by design, without counting it."""
+        from splitbrain.search.campaign.decided_checks import lacks_nodes
+        from splitbrain.search.campaign.tally import decision_fields
+
         __tracebackhide__ = True
         if len(self._cases_of_test(item)) == 1:
             return
+        if lacks_nodes(decision_fields(run)):
+            self._harsh_cases.add(item.nodeid)
+            pytest.skip(f"seed {run.seed} keeps down nodes without which a property need not hold")
         if run.scenario.environment is None:
             pytest.skip(f"seed {run.seed} has no faults, which the checks need")
         self._harsh_cases.add(item.nodeid)

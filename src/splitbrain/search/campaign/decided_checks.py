@@ -2,7 +2,8 @@
 
 Suppose that heavy loss lets no transaction commit, so that ``atomic-commit`` is inconclusive. That
 says nothing against the protocol, provided that another seed has decided the same check. Any other
-pass is not enough, because the seeds of a search can have different checks.
+pass is not enough, because the seeds of a search can have different checks. The same goes
+for a seed that keeps down a node without which a class's property need not hold.
 """
 
 from __future__ import annotations
@@ -11,6 +12,7 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
 from splitbrain.scenarios.checks import recovers
+from splitbrain.scenarios.checks.needed_nodes import NODES_DOWN
 
 if TYPE_CHECKING:
     from splitbrain.sim.campaign.result_store import Row
@@ -22,6 +24,11 @@ _UNREPORTED = {"", recovers.NAME}
 def undecided_in(row: Row) -> frozenset[str]:
     """Return the checks that are inconclusive in a run."""
     return frozenset(one["check"] for one in row.get("undecided", ()))
+
+
+def lacks_nodes(row: Row) -> bool:
+    """Return whether a run left a property undecided because of the nodes that stayed down."""
+    return any(one["rule"] == NODES_DOWN.id for one in row.get("undecided", ()))
 
 
 class DecidedChecks:
