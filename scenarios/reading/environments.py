@@ -44,6 +44,8 @@ Network = Literal["good", "loss", "reordering", "lost types"]
 _PERIOD, _SEEDS = 7, (2, 4, 6)
 # The same for storms, which take precedence. The searches of other families have none.
 _STORM_SEEDS = {Family.STORE: (4, 5, 6), Family.COMMIT: (5, 6), Family.ANY: (4, 5, 6)}
+# The slowest bugs of Raft's subclasses need its aimed cases, so those keep this position.
+_AIMED_SEED_OF_RAFT = 5
 # Storms are for rare bugs. Common ones show sooner, and in simpler runs, while the decks are dealt.
 _FIRST_STORM = 32
 
@@ -164,6 +166,8 @@ def environment_of(scenario: Scenario, seed: int) -> Environment | None:
     if is_fault_free(seed) or (fixed := fixed_paths(scenario)) is None:
         return None
     block, position = divmod(seed, _PERIOD)
+    if position == _AIMED_SEED_OF_RAFT and is_raft(scenario):
+        return None
     if seed >= _FIRST_STORM and position in (storms := _storm_seeds(scenario)):
         return _storm(block * len(storms) + storms.index(position), fixed)
     if position not in _SEEDS:

@@ -247,3 +247,9 @@ def test_storms_find_bugs_that_need_an_order_and_a_restart(path):
     scenario = sb.load(f"benchmarks.changes.{path}")
     seeds = [seed for seed in storm_seeds(scenario, 150) if seed <= 300]
     assert sb.campaign(scenario, seeds, workers=1, stop_after=1).failing_seeds
+
+
+def test_storms_take_no_seed_from_the_aimed_cases_of_raft():
+    current, former = sb.load("fuzz-raft"), sb.load("fuzz-raft", release="1.2")
+    for seed in range(1, 100):
+        assert (environment_of(current, seed) is None) == (environment_of(former, seed) is None)
