@@ -41,7 +41,7 @@ MOVED = {
 The codec hashes the old name, so that encoded data stays compatible.
 """
 FORMER_FIELD_COUNTS = {
-    "protocols.assumptions.Assumptions": (6, 10),
+    "protocols.assumptions.Assumptions": (6, 10, 11),
     "protocols.consensus.raft.options.RaftOptions": (24,),
     "sim.check.result.Unknown": (6,),
     "sim.check.result.Violated": (6,),

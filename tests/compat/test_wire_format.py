@@ -35,7 +35,7 @@ ADDED_DURABLE = {"ChainServer": ("set_back_us",)}
 def test_value_classes_keep_their_numbers(release: str) -> None:
     for path, (number, signature) in recorded(release, "classes")["values"].items():
         assert Codec([resolve_name(path)]).names.get(number) == signature, path
-        layouts = {Assumptions: 3, RaftOptions: 2}.get(resolve_name(path), 1)
+        layouts = {Assumptions: 4, RaftOptions: 2}.get(resolve_name(path), 1)
         assert len(Codec([resolve_name(path)]).names) == layouts
 
 
@@ -45,6 +45,14 @@ def test_assumptions_of_release_0_4_decode_with_exact_clocks() -> None:
     data = bytes([VERSION]) + msgpack.encode([number, "stop", True, True, False, 5, None])
     expected = Assumptions(crashes="stop", fifo=True, loss=False, max_delay=5)
     assert Codec([Assumptions]).decode(data) == expected
+
+
+def test_assumptions_of_release_1_2_decode_without_early_timers() -> None:
+    path = "splitbrain.protocols.assumptions:Assumptions"
+    number, _ = recorded("0ecac83f", "classes")["values"][path]
+    fields = ["stop", False, True, True, None, None, 0, False, 0, 0, True]
+    data = bytes([VERSION]) + msgpack.encode([number, *fields])
+    assert Codec([Assumptions]).decode(data) == Assumptions(crashes="stop", resets=True)
 
 
 def test_assumptions_of_release_0_6_decode_without_resets() -> None:
