@@ -113,7 +113,7 @@ def check_with(
         if kind.is_extension:
             experiment = None if is_violated(run) else extensions[kind]
         else:
-            if simulator is not None:
+            if simulator is not None and not kind.precedes_extensions:
                 simulator.close()  # closing a program may add to the result
             with run.standing_still():
                 experiment = kind.owed_by(run)

@@ -27,6 +27,7 @@ class EarlyTimers(Experiment):
     """Runs a violated seed again without the early timers that a search has drawn."""
 
     name = "early-timers"
+    precedes_extensions = True  # the rerun has none, so it could not repeat what they find
 
     @classmethod
     def owed_by(cls, run: RunResult) -> Self | None:

@@ -62,12 +62,14 @@ class Experiment(ABC):
     Attributes:
         name: Its key among the outcomes.
         is_extension: Whether it continues the run, which only helps while nothing is violated.
+        precedes_extensions: Whether the run must stay open for the extensions that follow it.
         doubt: What a pass leaves open if the experiment is skipped. It is empty if the experiment
             is never owed by a pass.
     """
 
     name: ClassVar[Name]
     is_extension: ClassVar[bool] = False
+    precedes_extensions: ClassVar[bool] = False
     doubt: ClassVar[str] = ""
 
     @classmethod
