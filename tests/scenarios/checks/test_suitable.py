@@ -153,7 +153,37 @@ def test_only_a_core_protocol_is_offered_auto(checks):
         ("tests.views.rotating_leader:WithProperties", ["eventual-leader"]),
     ],
 )
-def test_the_refusal_of_auto_gives_an_own_protocol_a_line_that_loads(protocol, expected):
+def test_auto_gives_an_own_protocol_the_check_that_plainly_fits(protocol, expected):
+    scenario = from_value({"protocol": protocol, "nodes": 3, "duration": "9s", "checks": "auto"})
+    assert {*expected} <= {check.id for check in scenario.checks}
+
+
+@sb.observation
+class Sent:
+    number: int
+    content: str
+
+
+@sb.observation
+class Delivered:
+    sender: sb.NodeId
+    number: int
+    content: str
+
+
+@sb.process
+class Deliverer:
+    """The broadcast checks share one contract, so none of them plainly fits."""
+
+    me: sb.NodeId
+
+    def on_start(self, ctx):
+        ctx.observe(Sent(1, "a"))
+        ctx.observe(Delivered(self.me, 1, "a"))
+
+
+def test_the_refusal_of_auto_gives_an_own_protocol_a_line_that_loads():
+    protocol, expected = f"{__name__}:Deliverer", ["reliable-broadcast"]
     (line,) = re.findall("`(checks: .*?)`", problem_of(protocol, "auto").hint)
     pasted = read_yaml(line.encode()).value
     scenario = from_value({"protocol": protocol, "nodes": 3, "duration": "9s", **pasted})
