@@ -84,6 +84,7 @@ def _names_class(value: object) -> bool:
 class _ArgumentParser(ScenarioParser):
     def syntax(self, annotation: Any, duration: bool = False) -> ValueSyntax:
         """Return the parser for an annotation. No schema describes an operation's arguments."""
+        is_written_as_map = get_origin(annotation) in (Map, abc.Mapping)
         annotation = immutable_form(annotation)
         origin, items = get_origin(annotation), get_args(annotation)
         if origin in (Union, UnionType):
@@ -93,7 +94,7 @@ class _ArgumentParser(ScenarioParser):
             return ValueSyntax(partial(self._member, members, duration), {})
         if origin is Map and immutable_form(items[0]) is int:
             with_text_keys = super().syntax(annotation, duration)
-            return ValueSyntax(lambda value: self._numbered(with_text_keys.read(value)), {})
+            return ValueSyntax(partial(self._numbered, with_text_keys, is_written_as_map), {})
         if annotation is bytes:
             return ValueSyntax(self._bytes, {})
         if is_record(annotation):
@@ -112,7 +113,12 @@ class _ArgumentParser(ScenarioParser):
         ordered = [*others, *plain] if _names_class(value) else [*plain, *others]
         return self._union({member: members[member] for member in ordered}, value)
 
-    def _numbered(self, mapping: Map[str, Any]) -> Map[int, Any]:
+    def _numbered(self, with_text_keys: ValueSyntax, is_written_as_map: bool, value: object) -> Any:
+        if isinstance(value, abc.Mapping) and value.get(CLASS_KEY) == Map.__name__:
+            value = {key: item for key, item in value.items() if key != CLASS_KEY}
+        elif is_written_as_map:  # stored scenarios rely on getting its keys as strings
+            return with_text_keys.read(value)
+        mapping = with_text_keys.read(value)
         try:
             return Map({int(key): item for key, item in mapping.items()})
         except ValueError:

@@ -109,7 +109,9 @@ class ArgumentSampler:
         if origin is Map and immutable_form(items[0]) in (str, int, Node, Any):
             key = inner._replace(name="key", default=MISSING)
             keys = [str(self._value(items[0], key)) for _ in range(count)]
-            return {one: self._value(items[1], inner) for one in keys}
+            mapping = {one: self._value(items[1], inner) for one in keys}
+            has_numbers = immutable_form(items[0]) is int
+            return {CLASS_KEY: Map.__name__, **mapping} if has_numbers else mapping
         if is_record(annotation) and field.depth < 4 * _MAX_DEPTH:
             value = self.arguments(annotation, inner.depth)
             return {CLASS_KEY: annotation.__name__, **value} if field.is_in_union else value

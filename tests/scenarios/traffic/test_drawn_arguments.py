@@ -63,7 +63,9 @@ def random_type(rng, depth=0):
     one, other = random_type(rng, depth + 1), random_type(rng, depth + 1)
     record = make_dataclass("Record", [("one", one), ("other", other)], frozen=True)
     collections = (tuple[one, ...], list[one], Sequence[one], frozenset[one], tuple[one, other])
-    return rng.choice((*collections, one | None, dict[int, one], sb.Map[str, one], record))
+    return rng.choice(
+        (*collections, one | None, dict[int, one], sb.Map[int, one], sb.Map[str, one], record)
+    )
 
 
 def has_type(value, annotation):
@@ -225,3 +227,10 @@ def test_invalid_argument_is_refused(annotation, written):
 
 def test_number_of_a_call_is_put_into_nested_arguments():
     assert substitute_index((b"b{i}", Pair(1, "p{i}")), 7) == (b"b7", Pair(1, "p7"))
+
+
+def test_map_keeps_its_keys_as_strings_unless_the_value_names_its_class():
+    assert parse_argument("m", sb.Map[int, str], {"1": "a", "x": "b"}) == sb.Map(
+        {"1": "a", "x": "b"}
+    )
+    assert parse_argument("m", sb.Map[int, str], {"$": "Map", "1": "a"}) == sb.Map({1: "a"})
