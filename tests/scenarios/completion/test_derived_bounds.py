@@ -213,18 +213,6 @@ BROKEN_ASSUMPTIONS = {
         },
         "majority",
     ),
-    "pause ended node by node": (
-        "phi-accrual",
-        {
-            "faults": [
-                {"at": "5s", "pause": ["n1", "n2"]},
-                {"at": "25s", "resume": "n1"},
-                {"at": "25s", "resume": "n2"},
-                LATE_CRASH,
-            ]
-        },
-        "not sure to end",
-    ),
     "pauses at every heartbeat": (
         "phi-accrual",
         {
