@@ -8,14 +8,17 @@ timing, which costs a search some power, but convicts no correct class.
 
 from __future__ import annotations
 
+import gc
 import inspect
-from collections.abc import Iterable, Iterator
+import re
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from functools import cache
-from types import CodeType, FunctionType, ModuleType
+from types import CellType, CodeType, FunctionType, ModuleType, UnionType
 
 from splitbrain.protocols.spec import spec_of
 
 _TIMING_METHODS = ("now", "set_timer")  # of `Context`
+_STANDARD_LIBRARY = inspect.__file__.rpartition("inspect")[0]  # its folder
 
 
 def has_timers(cls: type) -> bool:
@@ -34,12 +37,20 @@ def adds_timing(cls: type, base: type) -> bool:
         return True
     if any(name in inspect.get_annotations(one) for one in added for name in spec.inner):
         return True
-    return any(name in _TIMING_METHODS for name in _names_used_by(added, skipped=base.__mro__))
+    defaults = {**spec.params, **spec.defaults}
+    fields: list[object] = []
+    for one in added:
+        namespace = getattr(inspect.getmodule(one), "__dict__", {})
+        for name, annotation in inspect.get_annotations(one).items():
+            named = _look_up(re.findall(r"\w+", str(annotation)), namespace)
+            fields += (defaults.get(name), annotation, *named)
+    names = _names_used_by([*added, *_own_code_in(fields)], skipped=base.__mro__)
+    return any(name in _TIMING_METHODS for name in names)
 
 
-def _names_used_by(classes: Iterable[type], skipped: Iterable[type]) -> Iterator[str]:
-    """Yield the names that the methods of classes use, and those of the code that they refer to."""
-    pending: list[object] = [*classes]
+def _names_used_by(code: Iterable[object], skipped: Iterable[type]) -> Iterator[str]:
+    """Yield the names that classes and functions use, and those of the code that they refer to."""
+    pending = [*code]
     seen = {id(one) for one in skipped}
     while pending:
         member = pending.pop()
@@ -48,6 +59,8 @@ def _names_used_by(classes: Iterable[type], skipped: Iterable[type]) -> Iterator
         seen.add(id(member))
         if isinstance(member, type):
             pending += vars(member).values()
+            if _is_own(member):
+                pending += _own_code_in([*member.__bases__, *vars(member).values()])
         elif isinstance(member, property):
             pending.append(member.fget)
         elif isinstance(member, staticmethod | classmethod):
@@ -55,10 +68,48 @@ def _names_used_by(classes: Iterable[type], skipped: Iterable[type]) -> Iterator
         elif isinstance(member, FunctionType):
             names = [*_names_in(member.__code__)]
             yield from names
-            used = [member.__globals__.get(name) for name in names]
-            modules = [one for one in used if isinstance(one, ModuleType)]
-            pending += (*used, *(vars(one).get(name) for one in modules for name in names))
-            pending.append(vars(member).get("__wrapped__"))
+            used = _look_up(names, member.__globals__)
+            pending += (*used, vars(member).get("__wrapped__"))
+            if _is_own(member):
+                bound = (member.__closure__, member.__defaults__, member.__kwdefaults__)
+                pending += _own_code_in([*used, *bound])
+
+
+def _look_up(names: list[str], namespace: Mapping[str, object]) -> list[object]:
+    """Return what names may refer to: in a namespace, or in the modules that they name there."""
+    used = [namespace.get(name) for name in names]
+    modules = [one for one in used if isinstance(one, ModuleType)]
+    return [*used, *(vars(one).get(name) for one in modules for name in names)]
+
+
+def _own_code_in(values: Iterable[object]) -> Iterator[object]:
+    """Yield the user's classes and functions that values are, are instances of, hold or wrap."""
+    pending = [*values]
+    seen = set()
+    while pending:
+        value = pending.pop()
+        if id(value) in seen:
+            continue
+        seen.add(id(value))
+        if isinstance(value, type | FunctionType):
+            if _is_own(value):
+                yield value
+            continue
+        # A library's other objects, such as a logger, lead to whatever else the process has loaded.
+        is_wrapper = callable(value) or hasattr(type(value), "__get__")
+        is_container = issubclass(type(value), Collection | CellType | UnionType)
+        if is_wrapper or is_container or _is_own(type(value)):
+            pending += (type(value), *gc.get_referents(value))
+
+
+def _is_own(code: type | FunctionType) -> bool:
+    """Return whether code is neither splitbrain's nor the standard library's."""
+    module_spec = getattr(inspect.getmodule(code), "__spec__", None)
+    origin = getattr(module_spec, "origin", None) or ""
+    is_standard = origin.startswith(("built-in", "frozen", _STANDARD_LIBRARY))
+    is_installed = "site-packages" in origin  # which may lie in the standard library's folder
+    is_bundled = str(code.__module__).partition(".")[0] == "splitbrain"
+    return not is_bundled and (is_installed or not is_standard)
 
 
 def _names_in(code: CodeType) -> Iterator[str]:

@@ -427,6 +427,11 @@ class Release(NamedTuple):
         return self >= (1, 3)
 
     @property
+    def keeps_declared_crashes(self) -> bool:
+        """Whether a search drops a drawn crash model that allows more than the class declares."""
+        return self >= (1, 3)
+
+    @property
     def keeps_size_for_own_code(self) -> bool:
         """Whether a user's test or check gets no small cluster, and has no say in its pilot.
 

@@ -166,6 +166,8 @@ def why_not_checked(run: RunResult) -> str:
     """Say why a run has no period in which it must recover."""
     scenario = run.scenario
     if listed_bound_us(scenario) == OFF:
+        if scenario.is_storm and scenario.traffic is not None and scenario.traffic.pinned:
+            return "a storm pins each client to one server, which may never lead"
         return "the scenario has `recovers: {bound: off}`"
     if not is_enabled(scenario):
         return "the nemesis has `mode: safety`" if scenario.checks else "the scenario has no checks"

@@ -35,9 +35,10 @@ from math import prod
 from pathlib import Path
 from typing import Any
 
+from splitbrain.protocols.assumptions import CRASH_MODELS, common_assumptions
 from splitbrain.scenarios.check_origins import SEARCH, recorded_origins, with_origin
 from splitbrain.scenarios.checks.declared_checks import without_unowed_checks
-from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.model import ENVIRONMENTS, Scenario
 from splitbrain.scenarios.reading.aimed_cases import EMPTY, AimedCase
 from splitbrain.scenarios.reading.dealing import dealt
 from splitbrain.scenarios.reading.draw_syntax import (
@@ -237,7 +238,24 @@ class _ConfigurationSpace:
                 with suppress(FieldError):
                     if concrete := self._read_aimed(raw, {name: cases[name] for name in chosen}):
                         return concrete
-        return read_with_draw(with_values(raw, {"drawn": self._record}), self.base.source)
+        return self._read_within_class(with_values(raw, {"drawn": self._record}))
+
+    def _read_within_class(self, raw: Raw) -> Scenario:
+        """Build a seed's scenario, without a drawn crash model that its classes do not allow."""
+        base = self.base
+        concrete = read_with_draw(raw, base.source)
+        drawn, search = concrete.assumptions.get("crashes"), base.raw["draw"].get(ENVIRONMENTS)
+        if not (search and drawn in CRASH_MODELS and base.release.keeps_declared_crashes):
+            return concrete
+        is_users_draw = any(path.startswith("draw.assumptions") for path in search["except"])
+        if is_users_draw or "crashes" in base.assumptions:
+            return concrete
+        for kind in (kind for kind in concrete.kinds if kind.nodes):
+            declared = common_assumptions(map(concrete.maker(), kind.nodes)).crashes
+            if CRASH_MODELS.index(drawn) > CRASH_MODELS.index(declared):
+                without_model = with_values(raw, {}, without=["assumptions.crashes"])
+                return read_with_draw(without_model, base.source)
+        return concrete
 
     def _read_aimed(self, drawn: Raw, cases: Mapping[str, AimedCase]) -> Scenario | None:
         """Build a scenario with all of ``cases``. Return None if that would be unfair."""
@@ -260,7 +278,7 @@ class _ConfigurationSpace:
             else:
                 record[name] = self._record[name]
         record |= {name: {"one_of": [values_at(raw, paths[name])]} for name in cases}
-        concrete = read_with_draw(with_values(raw, {"drawn": record}), self.base.source)
+        concrete = self._read_within_class(with_values(raw, {"drawn": record}))
         if (owed := without_unowed_checks(drawn, concrete)) is not None:
             return self._read_aimed(owed, cases)  # the record holds the positions of the checks
         return concrete if all(case.fits_assumptions(concrete) for case in cases.values()) else None

@@ -11,7 +11,6 @@ from functools import partial
 from typing import Self
 
 from splitbrain._runtime.remarks import Kind, Remark
-from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.verdict.conclusion import check_with
 from splitbrain.scenarios.verdict.experiment import Experiment, Outcome, is_violated
@@ -19,8 +18,11 @@ from splitbrain.scenarios.verdict.simulator import Simulator
 from splitbrain.sim.faults.faults import Fault, Fire
 from splitbrain.sim.faults.plan import Plan
 
-_FINDING = "this run needs an early timer: without those, the same seed does not fail"
-_ADVICE = "if safety rests on timing, as with a lease, declare @sb.assumes(early_timers=False)"
+# Real bugs often need an early timer too, so we do not offer the declaration that would hide them.
+_FINDING = (
+    "this run needs an early timer, which `early_timers` allows: without those, the same seed does "
+    "not fail, but other seeds may"
+)
 
 
 class EarlyTimers(Experiment):
@@ -46,9 +48,7 @@ class EarlyTimers(Experiment):
         scenario = replace(run.scenario, faults=others)
         if is_violated(simulator.run_variant(scenario, run.seed, check=partial(check_with, ()))):
             return Outcome("the seed also fails without them")
-        is_own = any(under_test(cls).own_classes for cls in scenario.kinds.classes)
-        advice = _ADVICE if is_own and "early_timers" not in scenario.assumptions else ""
-        return Outcome(_FINDING, remarks=(Remark(_FINDING, Kind.PREMISE, advice=advice),))
+        return Outcome(_FINDING, remarks=(Remark(_FINDING, Kind.PREMISE),))
 
 
 def _is_drawn(fault: Fault) -> bool:

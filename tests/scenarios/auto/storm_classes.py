@@ -1,5 +1,7 @@
 """Classes for the tests of storms: a lease that rests on timers, and subclasses of Raft."""
 
+from functools import partialmethod
+
 import splitbrain as sb
 from splitbrain.protocols.consensus.raft.server import RaftServer
 from tests.scenarios.searches.scratch_protocols import FirstNodeStore
@@ -173,4 +175,70 @@ class NamesItsBase(RaftServer):
 
 
 class MixesClockIn(Clocked, RaftServer):
+    pass
+
+
+@sb.message
+class Deadline:
+    at_us: int = 0
+
+    def has_passed(self, ctx):
+        return ctx.now() > self.at_us
+
+
+@sb.message
+class LaterDeadline(Deadline):
+    pass
+
+
+@sb.process(clock=True)
+class ClockInDefault(RaftServer):
+    deadlines: tuple = sb.volatile((LaterDeadline(),))
+
+
+@sb.process(clock=True)
+class ClockInType(RaftServer):
+    deadlines: tuple[Deadline, ...] | None = None
+
+
+@sb.process(clock=True)
+class ClockInQuotedType(RaftServer):
+    deadline: "Deadline | None" = sb.volatile(None)
+
+
+@sb.process(clock=True)
+class ClocklessField(RaftServer):
+    asked: sb.Map[sb.NodeId, Ask] = sb.volatile(sb.Map({"n1": Ask(0)}))
+
+
+def forwarded(method):
+    return lambda *arguments: method(*arguments)
+
+
+class ClockInClosure(RaftServer):
+    @forwarded
+    def age(self, ctx):
+        return ctx.now()
+
+
+class ClocklessClosure(RaftServer):
+    @forwarded
+    def become_leader(self, ctx):
+        super().become_leader(ctx)
+
+
+class ClockInWrapper(RaftServer):
+    age = partialmethod(Clocked.age)
+
+
+CLOCKS = {"wall": Clocked()}
+
+
+class ClockInGlobal(RaftServer):
+    def age(self, ctx):
+        return CLOCKS["wall"].age(ctx)
+
+
+@sb.assumes(crashes="none")
+class NeverCrashes(RaftServer):
     pass

@@ -145,6 +145,26 @@ def test_storms_stay_within_the_assumptions():
         assert harms(storms(poll, assumptions=limit)) == everything - {"restarts"}
 
 
+def crashing_seeds(scenario, seeds):
+    return [seed for seed in seeds if faults_of([scenario.for_seed(seed)], f.Crash)]
+
+
+def test_search_draws_no_crash_for_a_class_that_declares_none():
+    scenario, seeds = sb.load(classes.NeverCrashes), range(1, 70)
+    assert not crashing_seeds(scenario, seeds)
+    changes = changed_settings(scenario.raw)
+    assert all(changed_settings(scenario.for_seed(seed).raw) == changes for seed in seeds)
+    assert crashing_seeds(sb.load(classes.NeverCrashes, release="1.2"), range(1, 20))
+    assert crashing_seeds(sb.load(classes.NeverCrashes, assumptions__crashes="stop"), range(1, 20))
+
+
+def test_storm_with_pinned_clients_gives_them_as_its_reason_to_check_no_service():
+    scenario = sb.load(FirstNodeStore, nodes=3)
+    seeds = [seed for seed in storm_seeds(scenario, 9) if scenario.for_seed(seed).traffic.pinned]
+    caveats = [one.text for seed in seeds for one in sb.run(scenario, seed=seed).caveats]
+    assert caveats and all("a storm pins each client" in text for text in caveats)
+
+
 def test_examples_of_a_property_test_include_storms():
     def has_early_timer(example):
         return any("fire" in fault for fault in example["faults"])
@@ -172,6 +192,14 @@ def test_examples_of_a_property_test_include_storms():
         (classes.ReadsClockInHelper, False),
         (classes.MixesClockIn, False),
         (classes.ReadsClockInOtherClass, False),
+        (classes.ClockInDefault, False),
+        (classes.ClockInType, False),
+        (classes.ClockInQuotedType, False),
+        (classes.ClockInClosure, False),
+        (classes.ClockInWrapper, False),
+        (classes.ClockInGlobal, False),
+        (classes.ClocklessField, True),
+        (classes.ClocklessClosure, True),
     ],
 )
 def test_subclass_inherits_early_timers_unless_it_uses_timing(cls, inherits):
@@ -219,9 +247,8 @@ def test_failure_says_that_it_needs_an_early_timer():
     scenario = sb.load(classes.ClaimsNoTiming)
     summary = sb.campaign(scenario, storm_seeds(scenario, 30), workers=1, stop_after=1).summary
     (failure,) = summary["failures"]
-    assert (
-        NEEDS_TIMER in failure["early_timers"] and "early_timers=False" in failure["early_timers"]
-    )
+    note = failure["early_timers"]
+    assert NEEDS_TIMER in note and "other seeds may" in note and "declare" not in note
     for lines in (brief_report(summary, Path("out")), report(summary, Path("out"))):
         assert NEEDS_TIMER in "\n".join(lines)
     run = sb.run(scenario, seed=failure["seeds"][0], trace=False)
