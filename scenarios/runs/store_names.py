@@ -20,6 +20,11 @@ from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.sim.validation import FieldError
 
 LOG_CHECK = "replicated-log"
+_MEANINGS = {  # a likely field that means something else would convict a correct store, or not help
+    "role": '`role` must be "leader" while a server leads',
+    "commit_index": "`commit_index` must be the index of the last committed entry",
+    "chosen": "`chosen` must hold only committed commands",
+}
 
 
 class LeaderSign(StrEnum):
@@ -38,7 +43,8 @@ class StoreNames:
         guessed: The class's own field for each documented name that it neither has nor declares.
         leader: How faults find its leader.
         unread_log: Why the logs cannot be compared, or "" if they can.
-        undeclared: The documented names that its log needs. It is empty if it has no log.
+        undeclared: The documented names that its log needs. It is empty if it has no log. With
+            ``chosen``, the other names are the alternative for a Raft.
     """
 
     guessed: Mapping[str, str] = field(default_factory=dict)
@@ -96,23 +102,37 @@ def name_remarks(scenario: Scenario, names: StoreNames) -> Iterator[Remark]:
     if guesses:
         yield Remark(f"guessed that {join_with_and(list(dict.fromkeys(guesses)))}", Kind.PREMISE)
 
-    gaps, undeclared = [], []
+    gaps: list[str] = []
+    for_leader: tuple[str, ...] = ()
+    for_log: tuple[str, ...] = ()
     if names.leader is LeaderSign.NONE:
         gaps.append("no leader was found to aim faults at")
         if all(is_name_free(cls, "role") for cls in scenario.right.classes):
-            undeclared.append("role")
+            for_leader = ("role",)
     if names.unread_log and all(spec.id != LOG_CHECK for spec in scenario.checks):
         gaps.append(f"no log was compared, because {names.unread_log}")
-        undeclared += names.undeclared
+        for_log = names.undeclared
     if gaps:
         # The declaration is no `advice`, which a report shows for only one of its remarks.
-        yield Remark(f"{', and '.join(gaps)}{_declaration(undeclared)}", Kind.LIMIT)
+        yield Remark(f"{', and '.join(gaps)}{_advice(for_leader, for_log)}", Kind.LIMIT)
 
 
-def _declaration(undeclared: list[str]) -> str:
-    if not undeclared:
+def _advice(for_leader: tuple[str, ...], for_log: tuple[str, ...]) -> str:
+    names = (*for_leader, *for_log)
+    if not names:
         return ""
-    arguments = ", ".join(f'{name}="FIELD"' for name in dict.fromkeys(undeclared))
-    condition = "if it has a leader, " if undeclared == ["role"] else ""
-    place = " on the class of an entry" if undeclared == ["term"] else ""
-    return f"; {condition}declare `@sb.contract({arguments})`{place}"
+    condition = "if it has a leader, " if not for_log else ""
+    place = " on the class of an entry" if names == ("term",) else ""
+    advice = f"{condition}declare {_declaration(names)}{place}"
+    if "chosen" in for_log and len(for_log) > 1:
+        for_raft = _declaration(tuple(name for name in names if name != "chosen"))
+        for_others = _declaration((*for_leader, "chosen"))
+        advice = f"for a Raft, declare {for_raft}, and for another design {for_others}"
+    if meanings := [text for name, text in _MEANINGS.items() if name in names]:
+        advice += f". A FIELD may be a property; {join_with_and(meanings)}"
+    return f"; {advice}"
+
+
+def _declaration(names: tuple[str, ...]) -> str:
+    arguments = ", ".join(f'{name}="FIELD"' for name in dict.fromkeys(names))
+    return f"`@sb.contract({arguments})`"

@@ -6,20 +6,22 @@ closed: there is always another spelling, and a pass says which name it lacked.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from enum import Enum
 from typing import Any, NamedTuple
 
-from splitbrain._runtime.text import join_with_or
+from splitbrain._runtime.text import join_with_and, join_with_or
 from splitbrain.protocols.clients.messages import Request
 from splitbrain.protocols.contract import field_of, has_role, is_name_free
 from splitbrain.protocols.spec import spec_of
-from splitbrain.protocols.standing import peek
+from splitbrain.protocols.standing import peek, role_of
 from splitbrain.protocols.values import Log, Map
 from splitbrain.scenarios.runs.acknowledgements import Acknowledgements
+from splitbrain.scenarios.runs.broken_rules import broken_rule_fields
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.check.replicated_log import FIELDS
-from splitbrain.sim.check.result import Result, Unknown
+from splitbrain.sim.check.replicated_log.watcher import UNREAD_LOG
+from splitbrain.sim.check.result import Ok, Result, Unknown, Violated
 
 _ROLE_VALUES = ("leader", "follower", "primary", "backup")
 _SPELLINGS = {  # in lower case, without underscores
@@ -31,6 +33,13 @@ _SPELLINGS = {  # in lower case, without underscores
     "match_index": ("matchindex",),
     "chosen": ("decided", "decisions"),
 }
+_INDEXES = ("commit_index", "last_applied")
+_NO_ENTRY = (0, -1)  # an index that starts elsewhere counts something else, such as a sentinel
+_COMMIT_WITHIN_LOG = "commit ≤ last index"
+_LEADER_PROPERTY = (
+    'replace `role`, or its declaration, with a property `role` that returns "leader" while a '
+    "server leads"
+)
 _MAX_MISSING = 2  # of Raft's five fields; other protocols have a role and a log too
 _LEADERS_SHARE = 0.9  # of the writes; without a leader, the clients spread them by chance
 
@@ -52,6 +61,8 @@ def guess_names(run: RunResult) -> dict[str, str]:
     fitting = {"role": _role_fields(servers, fields) or _role_fields(servers, _properties(cls))}
     for name, spellings in _SPELLINGS.items():
         fitting[name] = [own for own in fields if own.lower().replace("_", "") in spellings]
+    for name in _INDEXES:
+        fitting[name] = [one for one in fitting[name] if spec_of(cls).defaults[one] in _NO_ENTRY]
     # A record around a request may hold local data, such as the ballot in which it was learned.
     fitting["chosen"] = [own for own in fitting["chosen"] if _is_log_of_requests(servers, own)]
     guessed = {
@@ -63,7 +74,9 @@ def guess_names(run: RunResult) -> dict[str, str]:
 def _useful_guesses(server: Any, guessed: list[str]) -> list[str]:
     """Choose between Raft's names and ``chosen``. A log that is read anyway keeps its rules."""
     missing = _missing_fields(server)
-    if not missing or (_has_chosen(server) and missing == ("role",)):
+    if not missing:
+        return [name for name in guessed if name != "chosen"]
+    if _has_chosen(server) and missing == ("role",):
         return []
     unguessed = [name for name in missing if name not in guessed]
     if _has_chosen(server) or (unguessed and "chosen" in guessed):
@@ -109,9 +122,30 @@ def has_acknowledging_leader(run: RunResult) -> bool:
     return has_choice and max(totals.values(), default=0) > _LEADERS_SHARE * totals.total()
 
 
-def explain_unread_log(run: RunResult, result: Result | None) -> UnreadLog:
-    """Explain the ``result`` of ``replicated-log`` in a pilot without faults."""
-    if not isinstance(result, Unknown) or not _servers(run):
+def refute_guesses(
+    run: RunResult, result: Result | None, guessed: Mapping[str, str]
+) -> UnreadLog | None:
+    """Doubt the spellings if the logs look wrong under them in a pilot without faults.
+
+    A field that counts differently is then likelier than a bug, and would fail every seed.
+    """
+    spelled = tuple(name for name in guessed if name in (*FIELDS, "chosen") and name != "role")
+    is_beyond_log = _COMMIT_WITHIN_LOG in broken_rule_fields(run).get("tolerated", ())
+    if not spelled or not (is_beyond_log or isinstance(result, Violated)):
+        return None
+    meanings = join_with_and([f"`{guessed[name]}` means `{name}`" for name in spelled])
+    return UnreadLog(f"a run without faults breaks the log's rules if {meanings}", spelled)
+
+
+def explain_unread_log(run: RunResult, result: Result | None) -> UnreadLog | None:
+    """Explain the ``result`` of ``replicated-log`` in that pilot, unless it has read the logs."""
+    why = result.why if isinstance(result, Unknown) else ""
+    if isinstance(result, Ok):
+        why = str(result.facts().get(UNREAD_LOG, ""))
+    if result is not None and not why:
+        return None
+    reason = f"`replicated-log` was inconclusive without faults: {why}"
+    if result is None or not _servers(run):
         return UnreadLog("a run without faults ended with an error")
     server = min(_servers(run), key=lambda one: len(_missing_fields(one)))
     missing = _missing_fields(server)
@@ -120,21 +154,19 @@ def explain_unread_log(run: RunResult, result: Result | None) -> UnreadLog:
         entries = log if isinstance(log, Log | tuple) else ()
         records = [one for one in entries if hasattr(one, "__dataclass_fields__")]
         lacks_term = any(not hasattr(one, "term") for one in records)
-        return UnreadLog(_reason(result), ("term",) if lacks_term else ())
+        if not lacks_term and all(role_of(one) != "leader" for one in _servers(run)):
+            return UnreadLog(f"{reason}; {_LEADER_PROPERTY}")
+        return UnreadLog(reason, ("term",) if lacks_term else ())
     if _has_chosen(server):
-        return UnreadLog(_reason(result))
+        return UnreadLog(reason)
     name = type(server).__name__
     if len(missing) <= _MAX_MISSING:
         lacking = join_with_or([f"`{one}`" for one in missing])
         return UnreadLog(f"{name} has no field {lacking}", missing)
     if log_field := _growing_field(run, server):
         why = f"{name} does not say which commands in `{log_field}` are committed"
-        return UnreadLog(why, ("chosen",))
+        return UnreadLog(why, (*missing, "chosen"))
     return UnreadLog(f"no field of {name} looks like one")
-
-
-def _reason(result: Unknown) -> str:
-    return f"`replicated-log` was inconclusive without faults: {result.why}"
 
 
 def _missing_fields(server: Any) -> tuple[str, ...]:

@@ -28,7 +28,6 @@ from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.store_names import LOG_CHECK, LeaderSign, StoreNames
 from splitbrain.scenarios.searches import name_guesses, pilots
 from splitbrain.scenarios.traffic.custom_machines import servers_machine
-from splitbrain.sim.check.result import Unknown
 from splitbrain.sim.cluster import OperationRecord
 from splitbrain.sim.units import format_duration, parse_duration
 
@@ -156,9 +155,12 @@ def observe_service(base: Raw, scale_us: int, *, is_our_mix: bool, may_guess: bo
     counting = _with_names(base, replace(names, leader=LeaderSign.ACKNOWLEDGEMENTS))
     busy = run_with(_CONTENDING, _with_puts(_DEFAULT_MIX, tuple(refused)), [LOG_CHECK], counting)
     result = dict(busy.checks).get(LOG_CHECK)
-    has_log = result is not None and not isinstance(result, Unknown)
-    if not has_log:
+    if unread := name_guesses.refute_guesses(busy, result, names.guessed):
+        names = StoreNames({name: own for name, own in names.guessed.items() if name == "role"})
+    else:
         unread = name_guesses.explain_unread_log(busy, result)
+    has_log = unread is None
+    if unread is not None:
         names = replace(names, unread_log=unread.why, undeclared=unread.undeclared)
     if may_guess and not pilots.finds_leader(_with_names(base, names)):
         is_evident = name_guesses.has_acknowledging_leader(busy)

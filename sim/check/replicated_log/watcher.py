@@ -69,6 +69,8 @@ COMMITTED = Obligation(
 )
 READABLE = Obligation("readable-state", "servers")
 """Left undecided if the servers' state cannot be read, so that no rule applies."""
+UNREAD_LOG = "unread_log"
+"""The fact that gives the reason instead, if the names of their fields were only guessed."""
 _NOT_REPLICATED = (
     "no follower ever advanced its `commit_index`, and no majority was counted, so committed "
     "entries were never compared between two servers"
@@ -134,9 +136,11 @@ class ReplicatedLogInvariants:
         self.excepted = tuple(excepted)
         self.tolerated: set[str] = set()
         classes = (type(node.process) for node in cluster.nodes.values())
-        self._is_guessed = any(declaration_of(cls).guessed for cls in classes)
-        if self._is_guessed:
-            excepted = [*excepted, *always_tolerated(rules)]
+        guessed = {name for cls in classes for name in declaration_of(cls).guessed}
+        self._is_guessed = not guessed.isdisjoint(FIELDS)
+        # A guess at an optional field must not weaken the rules that apply without it.
+        by_guess = (rule for rule in rules if self._is_guessed or guessed.intersection(rule.needs))
+        excepted = [*excepted, *always_tolerated(by_guess)]
         self.known = ClusterRecord(cluster.non_byzantine_nodes, excepted)
         if not MAJORITY_RULES.isdisjoint(excepted):
             self.rules += (QUORUMS_INTERSECT,)
@@ -290,10 +294,8 @@ class ReplicatedLogInvariants:
     def _record_failure(self, rule: Rule, what: str, step: Step) -> bool:
         """Record that a rule failed, and return whether that ends the check."""
         broken = step.applied_rule or rule
-        if self._is_tolerated(broken, step):
-            self.tolerated.add(broken.name)
-            return False
-        if broken.name in self.known.ignored:
+        is_tolerated = self._is_tolerated(broken, step)
+        if broken.name in self.known.ignored and not is_tolerated:
             return False
         for name, adapter in self._adapters.items():
             if adapter.offset_field is not None:
@@ -301,6 +303,9 @@ class ReplicatedLogInvariants:
                 why = f"cannot read the state of {name}: {problem}"
                 self._unreadable = _Obstacle(why, NEEDS["compaction"])
                 return True
+        if is_tolerated:
+            self.tolerated.add(broken.name)
+            return False
         is_excepted = rule.name in self.known.excepted
         failure = self._build_failure(broken if is_excepted else rule, what, step)
         if broken.is_guarantee:
@@ -319,9 +324,9 @@ class ReplicatedLogInvariants:
         return False
 
     def _is_tolerated(self, broken: Rule, step: Step) -> bool:
-        if not self._is_guessed or broken.name in self.excepted:
-            return False
-        return broken.name in self.known.excepted or is_safe_breach(broken, step)
+        if broken.name in self.known.excepted:
+            return broken.name not in self.excepted
+        return self._is_guessed and is_safe_breach(broken, step)
 
     def _build_failure(self, rule: Rule, what: str, step: Step) -> _Failure:
         node = step.node.id
@@ -370,6 +375,8 @@ class ReplicatedLogInvariants:
     def result(self) -> Result:
         """Return the verdict after the run has ended."""
         evidence = self._collect_evidence()
+        if self._is_guessed and self._unreadable and self._first_failure() is None:
+            return self._unread_result(self._unreadable.why)
         skipped = len(self._skipped_rules())
         applicable = max((len(watched.class_rules.rules) for watched in self._watched), default=0)
         # A rule without a source only does bookkeeping, and is not reported as an invariant.
@@ -387,6 +394,14 @@ class ReplicatedLogInvariants:
             summary += f"; excepted: {', '.join(self.excepted)}"
             facts["excepted"] = self.excepted
         return evidence.verdict(summary, facts)
+
+    def _unread_result(self, why: str) -> Result:
+        """Pass with a caveat, since nobody has asked for a log that this check can read."""
+        evidence = Evidence()
+        evidence.count(READABLE, len(self._watched))
+        caveat = f"the logs were compared only until the guessed names stopped fitting: {why}"
+        facts = {UNREAD_LOG: why, "caveat": caveat}
+        return evidence.verdict("no invariant broke while the logs could be read", facts)
 
     def _collect_evidence(self) -> Evidence:
         evidence = Evidence()

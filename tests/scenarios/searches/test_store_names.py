@@ -11,6 +11,7 @@ import splitbrain as sb
 from splitbrain.protocols.contract import declaration_of, with_guessed_names
 from splitbrain.scenarios.runner import build
 from splitbrain.scenarios.runs.store_names import parse_store_names
+from splitbrain.search.campaign.caveat_fields import caveat_fields
 from splitbrain.sim.cluster.roles import nodes_with_role, role_of
 from splitbrain.sim.validation import FieldError
 from tests.laws.renamed_stores import RAFT, RAFT_BUGS, SCRATCH, write_store
@@ -95,6 +96,59 @@ def test_minority_that_elects_convicts_once_a_majority_commits_without_it(store)
     assert "quorums intersect" in run.verdict.why
 
 
+@pytest.mark.parametrize(
+    ("start", "reason"),
+    [(1, "has no field `commit_index`"), (0, "rules if `commitLength` means `commit_index`")],
+)
+def test_length_that_counts_the_sentinel_is_not_taken_for_the_commit_index(store, start, reason):
+    name = store(
+        {"commit_index": "commitLength"},
+        ("commit_index: int = sb.volatile(0)", f"commit_index: int = sb.volatile({start})"),
+        ("max(self.commit_index, index)", "max(self.commit_index, index + 1)"),
+        ("self.last_applied < self.commit_index", "self.last_applied < self.commit_index - 1"),
+        ("entries, self.commit_index)", "entries, self.commit_index - 1)"),
+    )
+    run = sb.run(name, 1, trace=False)
+    assert run.passed
+    assert not has_log_check(run.scenario)
+    notes = " ".join(run.notes)
+    assert reason in notes
+    assert "`commit_index` must be the index of the last committed entry" in notes
+    assert "guessed that" not in notes
+
+
+def test_guessed_log_that_is_sliced_after_the_pilot_gives_a_caveat(store):
+    # The server works on `whole`, and `log` is what it would keep after slicing off 60 entries.
+    sliced = """
+    dropped: int = sb.volatile(0)
+
+    @property
+    def VISIBLE(self):
+        return self.log[self.dropped :]
+
+    def update_term(self, term: int) -> None:
+        self.dropped = 60 if self.commit_index > 60 else 0
+"""
+    edit = ("    def update_term(self, term: int) -> None:\n", sliced)
+    name = store({**STATUS, "log": "whole", "VISIBLE": "log"}, edit)
+    run = sb.run(name, 1, draw=None, nemesis=None, trace=False)
+    assert run.passed
+    (caveat,) = (one for one in caveat_fields(run)["caveats"] if one["kind"] == "log-not-read")
+    assert "`dropped` seems to count entries that were cut off" in caveat["text"]
+    assert dict(run.checks)["replicated-log"].facts()["caveat"] == caveat["text"]
+    assert "the servers broke" not in " ".join(run.notes)
+
+
+def test_optional_field_is_guessed_beside_documented_names_and_weakens_no_rule(store):
+    names = {"last_applied": "lastApplied"}
+    applies_all = ("self.last_applied < self.commit_index", "self.last_applied < len(self.log) - 1")
+    run = first_violation(sb.load(store(names, applies_all)), 20)
+    assert "state machine safety" in run.verdict.why
+    assert "guessed that `lastApplied` means `last_applied`" in run.notes
+    run = first_violation(sb.load(store(names, LOWERS_COMMIT)), 60)
+    assert "commit is monotone" in run.verdict.why
+
+
 def test_declaration_of_no_role_overrides_the_guess(store):
     notes = notes_of(store(STATUS, declared="role=None"))
     assert "means `role`" not in notes
@@ -170,6 +224,28 @@ def test_pass_gives_the_reason_of_the_check(store, names, reason):
 def test_log_of_another_design_is_told_to_declare_chosen(store):
     name = store({"chosen": "learned"}, source=SCRATCH / "multipaxos.py", cls="MultiPaxos")
     assert '@sb.contract(chosen="FIELD")' in notes_of(name)
+
+
+def test_raft_with_unlisted_names_is_offered_the_declaration_that_holds(store):
+    names = {"current_term": "era", "voted_for": "oath", "log": "diary", "commit_index": "firm"}
+    offered = ", ".join(f'{name}="FIELD"' for name in names)
+    notes = notes_of(store(names))
+    assert f"for a Raft, declare `@sb.contract({offered})`" in notes
+    assert "`chosen` must hold only committed commands" in notes
+    declared = ", ".join(f'{name}="{own}"' for name, own in names.items())
+    run = sb.run(store(names, declared=declared), 1, trace=False)
+    assert run.passed
+    assert has_log_check(run.scenario)
+
+
+def test_roles_in_other_words_are_offered_a_property_that_gets_the_log_compared(store):
+    names = {"role": "rank", '"leader"': '"chief"', '"follower"': '"hand"'}
+    assert '`role` must be "leader" while a server leads' in notes_of(store(names))
+    declared = store(names, declared='role="rank"')
+    assert 'with a property `role` that returns "leader"' in notes_of(declared)
+    start = "    def on_start("
+    role = f"    ROLE = property(lambda self: 'leader' * (self.rank == 'chief'))\n\n{start}"
+    assert has_log_check(sb.load(store({**names, "ROLE": "role"}, (start, role))))
 
 
 def test_store_without_a_log_or_a_leader_gets_no_advice_on_a_log(store):

@@ -31,6 +31,8 @@ def caveat_fields(run: RunResult) -> Row:
             caveats.append({"kind": "catch-up-undecided", "text": facts[UNDECIDED_CATCH_UP]})
         if LOSS_IN_RESTART in facts:
             caveats.append({"kind": "loss-in-restart", "text": facts[LOSS_IN_RESTART]})
+        if "unread_log" in facts:
+            caveats.append({"kind": "log-not-read", "text": facts["caveat"]})
         if isinstance(result, Unknown) and result.obligation is FAIR_BOUND:
             row.setdefault("unfair_bound", result.why)
     if caveats:
