@@ -20,12 +20,7 @@ RECORDED = {
     for release in RELEASES[RELEASES.index(FIRST) :]
 }
 
-CORRECTED: dict[tuple[str, str], tuple[dict[str, str], str]] = {
-    ("gossip", "topology: line"): (
-        {"(run)": "ok", "delivered-to-all": "ok"},
-        "So does a copy of a demo that keeps its name, its title and the check.",
-    ),
-}
+CORRECTED: dict[tuple[str, str], tuple[dict[str, str], str]] = {}
 """By starter and edit: the verdicts now, and the changelog's words on why the old were wrong."""
 
 
