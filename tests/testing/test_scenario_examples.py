@@ -10,6 +10,7 @@ from hypothesis import strategies as st
 
 import splitbrain as sb
 from splitbrain.protocols.seeded_bugs.commit import AbortsInDoubt
+from splitbrain.scenarios.auto.small_clusters import for_test
 from splitbrain.scenarios.loader import find
 from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
 from splitbrain.sim.validation import FieldError
@@ -42,7 +43,7 @@ def examples(strategy, count=12):
 @pytest.mark.parametrize("core", CORE_PROTOCOLS, ids=lambda core: core.fuzz)
 def test_the_short_form_runs_what_a_campaign_would(core):
     *_, last = examples(scenarios(core.fuzz), 4)
-    tested, fuzzed = check(last).scenario, sb.load(core.fuzz).for_seed(last["seeds"][0])
+    tested, fuzzed = check(last).scenario, for_test(sb.load(core.fuzz)).for_seed(last["seeds"][0])
     assert (tested.parameters, tested.checks) == (fuzzed.parameters, fuzzed.checks)
     assert set(tested.faults) <= set(fuzzed.faults)
 

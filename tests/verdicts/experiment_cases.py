@@ -146,6 +146,19 @@ LATE_SUSPICION = {
 }
 
 
+EARLY_END_OF_GRANT = {
+    "protocol": "tests.scenarios.auto.storm_classes:ClaimsNoTiming",
+    "nodes": 3,
+    "link": {"latency": "1ms"},
+    "workload": [
+        {"at": "100ms", "node": "n2", "invoke": "Acquire"},
+        {"at": "130ms", "node": "n3", "invoke": "Acquire"},
+    ],
+    "faults": [{"at": "120ms", "fire": "n1", "type": "GrantOver", "optional": True}],
+    "checks": [{"always": {"that": "tests.scenarios.auto.storm_classes:one_holder"}}],
+    "time_scale": "150ms",
+    "duration": "1s",
+}
 MUTE_RUMOR = {"protocol": f"{__name__}:MuteRumor", "nodes": 3, "checks": "auto"}
 SELFISH_RING = {
     "protocol": f"{__name__}:SelfishRumor",
@@ -175,6 +188,7 @@ def _unfair_bound():
 
 
 CASES = {
+    "early-timers": Case(EARLY_END_OF_GRANT, "violated", "needs an early timer"),
     "recovery": Case(_store(), "violated", "no put succeeded"),
     "relapse": Case(_store(grace="700ms"), "violated", "but no put succeeded from"),
     "late-transactions": Case(LEAKED_LOCKS, "violated", "cannot commit a transaction"),
