@@ -97,7 +97,7 @@ def chosen_checks(base, faults):
     return None if scenario is None else scenario.checks
 
 
-@pytest.mark.moderate
+@pytest.mark.slow
 @for_each_fault
 def test_spellings_of_one_fault_get_the_same_checks(keyword):
     breaches = Breaches()
