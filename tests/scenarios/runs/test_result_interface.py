@@ -1,0 +1,45 @@
+"""What a run's result offers to a user who explores it."""
+
+from __future__ import annotations
+
+import re
+from unittest.mock import Mock, create_autospec
+
+import pytest
+
+import splitbrain as sb
+from docs.generate import DOCS
+
+
+@pytest.fixture(scope="module")
+def run() -> sb.RunResult:
+    return sb.run({"protocol": "raft", "nodes": 3, "duration": "1s"})
+
+
+def test_dir_lists_what_the_reference_documents(run: sb.RunResult) -> None:
+    page = (DOCS / "api.md").read_text(encoding="utf-8")
+    entry = page.partition("#### `sb.RunResult`")[2].partition("\n#### ")[0]
+    documented = re.findall(r"^(?:- `|##### `RunResult\.)([a-z_]+)`", entry, re.MULTILINE)
+    assert dir(run) == sorted(documented)
+
+
+def test_the_other_attributes_keep_working_even_in_a_mock(run: sb.RunResult) -> None:
+    assert run.fault_records == []
+    for mock in (Mock(spec=run), create_autospec(run), create_autospec(sb.RunResult)):
+        assert hasattr(mock, "initial_plan")
+        assert not hasattr(mock, "events")
+
+
+@pytest.mark.parametrize(
+    ("guess", "advice"),
+    [
+        ("events", "did you mean run.observations?"),
+        ("nodes", "did you mean run.cluster.nodes?"),
+        ("operations", "did you mean run.history?"),
+        ("verdicts", "did you mean run.verdict?"),
+        ("detection_time_s", "run.measures"),
+    ],
+)
+def test_a_wrong_guess_names_what_was_meant(run: sb.RunResult, guess: str, advice: str) -> None:
+    with pytest.raises(AttributeError, match=re.escape(advice)):
+        getattr(run, guess)
