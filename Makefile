@@ -8,6 +8,7 @@ PEERS_PYTHON ?= $(shell $(PYTHON) -c 'from tests.interpreters import find_interp
 # The first of these that is Python 3.11, or else $(PYTHON).
 LOWEST_PYTHON = $(shell for python in "$(PYTHON)" python3.11 "$(PYTHON)"; do \
   "$$python" -V 2>/dev/null | grep -q ' 3\.11\.' && break; done; echo "$$python")
+NEWEST_PYTHON ?= $(shell $(PYTHON) -c 'from tests.interpreters import VERSIONS, find_interpreter as find; print(find(VERSIONS[-1]) or "")')
 BIN := .venv/bin
 # The pinned versions have no wheels for a later Python than those that they were tested with.
 PINS = $(shell $(BIN)/python -c 'import sys; sys.exit(sys.version_info >= (3, 16))' && echo -c constraints.txt)
@@ -34,6 +35,10 @@ PARALLEL := -n auto --dist worksteal --ignore=tests/lint $(EXTERNAL:%=--ignore=%
 # Each run of a program searches all loaded modules for names to patch. These slow tests make
 # thousands of runs, so they get a pytest session that has not imported all the other tests.
 PROGRAMS := tests/sim/programs
+# The simulation of Python programs patches the interpreter's internals, which differ between versions.
+PYTHON_PROGRAM_TESTS := $(PROGRAMS) tests/classic_bugs tests/scenarios/test_runtime_choice.py \
+  tests/report/explanation/test_absences.py tests/report/explanation/test_app_state.py \
+  tests/report/explanation/test_threads.py
 APART := -n 2 --dist loadfile $(EXTERNAL)
 # Ends a recipe of two pytest runs, so that the second one's green summary is not the last word.
 SUM_UP = case "$$failed,$$?" in \
@@ -43,10 +48,10 @@ SUM_UP = case "$$failed,$$?" in \
   *) echo "make $@: FAILED in both pytest runs"; exit 1 ;; esac
 
 .DEFAULT_GOAL := help
-.PHONY: help demo test test-all test-rest test-slow test-slow-main test-slow-programs test-slow-external test-long test-fresh servers durations update-tiers test-release test-lowest test-newest test-windows lint lint-js types bench bench-compare bench-peers bench-smoke docs pictures chapters notebooks wheel clean
+.PHONY: help demo test test-all test-rest test-slow test-slow-main test-slow-programs test-slow-external test-long test-fresh servers durations update-tiers test-release test-lowest test-newest test-newest-python test-windows lint lint-js types bench bench-compare bench-peers bench-smoke docs pictures chapters notebooks wheel clean
 
 help: ## show this list
-	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
+	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 20
 
 # The demo needs no extras, so the user can read it while they are installed.
 demo: .venv/.core ## run the five core protocols, each under a partition and a crash
@@ -113,6 +118,10 @@ test-newest: ## run test-all with the newest release of each dependency and of e
 	$(NEWEST_PIP) -r tests/sim/programs/patched-libraries.txt
 	.venv-newest/bin/python -m pytest -q tests/sim/programs/test_patch_targets.py
 
+test-newest-python: .venv-newest-python/.ready ## run the tests of Python programs, with the slow ones, on the newest supported Python
+	.venv-newest-python/bin/python -m pytest -q --tier quick --tier moderate --tier slow \
+	  --record newest-python $(PARALLEL) $(PYTHON_PROGRAM_TESTS)
+
 test-windows: .venv/.ready ## smoke-test the wheel on Windows' Python, under Wine
 	tests/platforms/test-windows.sh
 
@@ -162,7 +171,7 @@ wheel: .venv/.dev ## build the wheel and the source archive into dist
 	$(BIN)/python -m build --outdir dist
 
 clean: ## remove build output and environments
-	rm -rf .venv .venv-interpreters .venv-lowest .venv-newest .venv-peers build dist docs/_build .mypy_cache .ruff_cache .pytest_cache $(ESLINT)/node_modules
+	rm -rf .venv .venv-interpreters .venv-lowest .venv-newest .venv-newest-python .venv-peers build dist docs/_build .mypy_cache .ruff_cache .pytest_cache $(ESLINT)/node_modules
 
 # Installing generates these modules; this rule keeps them current afterwards.
 $(OLD_NAMES): $(addprefix src/splitbrain/_compat/,modules.txt generate.py startup.py)
@@ -205,6 +214,16 @@ LIST_CORE_DEPENDENCIES := import tomllib; \
 	$(LOWEST_PYTHON) -m venv .venv-lowest
 	.venv-lowest/bin/python -m pip install --quiet --disable-pip-version-check --no-compile \
 	  -c constraints-lowest.txt -e '.[all,test]'
+	@touch $@
+
+.venv-newest-python/.ready: $(SOURCES) examples/programs/requirements.txt
+	@test -n "$(NEWEST_PYTHON)" || { \
+	  echo "the last Python of VERSIONS in tests/interpreters.py was not found; try: make NEWEST_PYTHON=/path/to/python test-newest-python" >&2; exit 1; }
+	"$(NEWEST_PYTHON)" -m venv --clear .venv-newest-python
+	.venv-newest-python/bin/python -m pip install --quiet --disable-pip-version-check \
+	  -c constraints.txt --only-binary :all: -e '.[plot,test,rich,dask,grpc,wasm,tracing]'
+	.venv-newest-python/bin/python -m pip install --quiet --disable-pip-version-check \
+	  -c constraints.txt --no-deps -r examples/programs/requirements.txt
 	@touch $@
 
 .venv-peers/.ready: $(SOURCES) benchmarks/peers/requirements.txt

@@ -179,3 +179,10 @@ def test_the_workflow_runs_every_stage_of_ci() -> None:
     jobs = yaml.safe_load((ROOT / ".github/workflows/ci.yml").read_bytes())["jobs"]
     listed = [jobs[name]["strategy"]["matrix"]["stage"] for name in ("linux", "nightly")]
     assert [*listed[0], *listed[1]] == stages.split()
+
+
+def test_the_tests_that_the_makefile_names_exist() -> None:
+    """Otherwise a moved file would go unnoticed until a nightly stage names it."""
+    named = re.findall(r"\btests/[\w/.-]+", (ROOT / "Makefile").read_text(encoding="utf-8"))
+    assert named
+    assert [path for path in named if not (ROOT / path.rstrip(".")).exists()] == []

@@ -35,7 +35,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [long, release, fresh, newest]
+        stage: [long, release, fresh, newest, newest-python]
     uses: ./.github/workflows/stage.yml
     with:
       stage: ${{ matrix.stage }}
