@@ -180,7 +180,7 @@ def test_keys_repeat_but_payloads_only_if_operations_share_them():
 
 
 def test_manual_lists_the_payloads(pytestconfig):
-    page = (pytestconfig.rootpath / "docs/searches.md").read_text(encoding="utf-8")
+    page = (pytestconfig.rootpath / "docs/nemesis.md").read_text(encoding="utf-8")
     assert all(f"`{name}`" in page for name in PAYLOADS)
 
 
