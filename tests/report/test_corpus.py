@@ -19,14 +19,24 @@ from tests.report.corpus import (
 )
 
 COMMITTED = committed_reports()
-FAILURES = [name for name, text in COMMITTED.items() if "\nVIOLATED: " in text]
+# No correct version of these classes exists, with which a report could compare them.
+USERS_CODE = [
+    name for name, case in CASES.items() if case.get("run", [""])[0].startswith("tests.report.")
+]
+VIOLATED = [name for name, text in COMMITTED.items() if "\nVIOLATED: " in text]
+FAILURES = [name for name in VIOLATED if name not in USERS_CODE]
 FROM_SCRATCH = [name for name in FAILURES if "\n  tested as " in COMMITTED[name]]
-OTHERS = [name for name in COMMITTED if name not in FAILURES]
+OTHERS = [name for name in COMMITTED if name not in VIOLATED]
 WITH_OVERRIDES = [name for name, text in COMMITTED.items() if printed_overrides(text)]
 
 
 def test_every_case_has_a_committed_report():
     assert list(COMMITTED) == list(CASES)
+
+
+def test_every_class_of_users_code_fails():
+    assert USERS_CODE
+    assert set(USERS_CODE) <= set(VIOLATED)
 
 
 # To make room for a sentence, turn another into a detail. Do not raise these limits.
@@ -40,8 +50,8 @@ def test_median_report_stays_within_its_words(names, limit):
 @pytest.mark.parametrize("name", COMMITTED)
 def test_each_report_stays_within_its_words(name):
     limit = 220 if name in FAILURES else 170
-    if name in FROM_SCRATCH:  # no bundled class points to the cause, so the story keeps its steps
-        limit = 280
+    if name in FROM_SCRATCH or name in USERS_CODE:
+        limit = 280  # no bundled class points to the cause, so the story keeps its steps
     assert count_words(COMMITTED[name]) <= limit
 
 

@@ -1,4 +1,4 @@
-"""The default reports of about forty scenarios, committed so that a new sentence shows in review.
+"""The default reports of about fifty scenarios, committed so that a new sentence shows in review.
 
 After a change of wording, run ``python -m tests.report.corpus`` and read the diff of reports.txt.
 """

@@ -112,3 +112,11 @@ stale-read:
     - {at: 3s, node: n3, invoke: Get, with: {key: x}}
 own-commit: {run: ["benchmarks.changes.scratch.presumed_commit:UnforcedCollecting"]}
 own-store: {run: ["benchmarks.changes.scratch.caspaxos:ReadsSkipAccept"]}
+
+# Users' kind of code, whose bug is no subclass of a correct version.
+feature-of-raft: {run: ["tests.report.corpus.features:TrimmedSessions"], seed: 4}
+feature-of-commit: {run: ["tests.report.corpus.features:DeferredApply"]}
+store-from-scratch: {run: ["tests.report.corpus.from_scratch:EagerPrimary"], seed: 4}
+broken-invariant: {run: ["tests.report.corpus.from_scratch:VotedLock"], seed: 6}
+stall-after-a-loss: {run: ["tests.report.corpus.from_scratch:Bulletin"]}
+stall-without-faults: {run: ["tests.report.corpus.from_scratch:Turnstile"]}
