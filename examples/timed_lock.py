@@ -3,7 +3,7 @@
     splitbrain fuzz timed_lock:Lock
     splitbrain fuzz timed_lock:ForgetsGrant --until-failure
 
-A search calls any operation at any node, and does not know that a release must follow an acquire.
+Fuzzing calls any operation at any node, and does not know that a release must follow an acquire.
 So the lock has a single operation, ``Acquire``, and a timer stands for the work of the holder.
 """
 
