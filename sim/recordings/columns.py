@@ -255,6 +255,11 @@ def assign_roles(
                 "a column of round trips; name it with --column rtt=NAME, "
                 "or give --column rtt= if there is none"
             )
+            if {"Snt", "Wrst"} <= {*names}:
+                expected = (
+                    "a line for each probe; this summary of mtr has no single probes, so record "
+                    "them with `ping -D -O HOST > ping.txt`"
+                )
             raise AmbiguityError(", ".join(unknown), expected)
     if not columns.keys() & {"rtt", "arrival"}:
         expected = "ping output, or a CSV header with arrival_s or rtt_ms; see --column"

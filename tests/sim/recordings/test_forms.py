@@ -556,3 +556,13 @@ def test_a_loss_text_in_a_loop_of_single_pings_is_one_probe(read, lost):
     lines = (f"12:00:0{n} {'rc=1' if n == lost else SINGLE.format(ms=9)}\n" for n in range(9))
     (segment,) = read("".join(lines), loss_texts=("rc=1",)).segments
     assert [*segment.rtt_us] == [LOST if n == lost else 9000 for n in range(9)]
+
+
+def test_a_summary_of_mtr_is_refused_with_the_command_to_use_instead(read):
+    report = (
+        "HOST: db1       Loss%   Snt   Last   Avg  Best  Wrst StDev\n"
+        "  1.|-- gateway  0.0%    10    0.4   0.5   0.3   0.9   0.1\n"
+        "  2.|-- db2     10.0%    10   21.0  22.4  20.7  30.2   2.9\n"
+    )
+    with pytest.raises(RecordingError, match=r"no single probes.*ping -D -O"):
+        read(report)
