@@ -68,6 +68,8 @@ GOSSIP_HEARTBEAT = CoreProtocol(
     "gossip-heartbeat", "gossip-heartbeat", ("gossip-ghost-member", "gossip-detectors")
 )
 STARTER_PROTOCOLS = (*CORE_PROTOCOLS, GOSSIP_HEARTBEAT)
+OTHER_ALIASES = {"3pc": "three-phase-commit"}
+"""The further names of protocols that have no starter."""
 
 
 def core_protocol(name: object) -> CoreProtocol | None:
@@ -78,4 +80,4 @@ def core_protocol(name: object) -> CoreProtocol | None:
 def registered_name(name: str) -> str:
     """Return the name of the protocol that an alias stands for, or any other name unchanged."""
     core = core_protocol(name)
-    return name if core is None else core.registered
+    return OTHER_ALIASES.get(name, name) if core is None else core.registered

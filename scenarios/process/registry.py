@@ -11,7 +11,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from splitbrain.scenarios.process.class_loading import Protocol
-from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
+from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS, OTHER_ALIASES
 from splitbrain.scenarios.process.plugins import Registry, installed_plugins
 from splitbrain.scenarios.process.seeded_bugs import buggy_variant, user_variants
 from splitbrain.sim.validation import FieldError
@@ -305,7 +305,7 @@ _ALIASES = {
     for core in CORE_PROTOCOLS
     for name in core.names
     if name not in _BUNDLED
-}
+} | {alias: replace(_BUNDLED[name], name=alias) for alias, name in OTHER_ALIASES.items()}
 EXPECTED = (
     f"{', '.join(core.name for core in CORE_PROTOCOLS)}, another protocol of "
     "`splitbrain list --all`, or package.module:Class"

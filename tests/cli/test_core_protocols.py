@@ -138,3 +138,10 @@ def test_several_seeds_are_inconclusive_if_none_tests_completeness(splitbrain):
     assert splitbrain(*words).exit_code == 0
     done = splitbrain(*words, "--num-seeds", "2")
     assert done.exit_code == 4 and "add a crash" in done.stdout
+
+
+def test_3pc_is_another_name_for_three_phase_commit() -> None:
+    short, full = (sb.run("three-phase-commit", protocol=p) for p in ("3pc", "three-phase-commit"))
+    assert short.passed
+    assert short.observations == full.observations
+    assert find("fuzz-3pc").stem == "fuzz-three-phase-commit"
