@@ -12,8 +12,9 @@ from splitbrain.protocols.values import Map, NodeId
 from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.process.parameter_types import check_nodes, read_named
 from splitbrain.scenarios.traffic.argument_syntax import is_record, parse_argument, record_fields
+from splitbrain.scenarios.traffic.membership_roles import resolve_roles, roles_in
 from splitbrain.scenarios.traffic.spec import COMMANDS, WorkItem
-from splitbrain.sim.cluster import Cluster
+from splitbrain.sim.cluster import Cluster, OperationRecord
 from splitbrain.sim.cluster.roles import nodes_with_role
 from splitbrain.sim.units import format_duration, parse_positive_duration, parse_time_in_run
 from splitbrain.sim.validation import (
@@ -75,14 +76,14 @@ def parse_workload(
     """Parse the ``workload`` list, or raise FieldErrors with all validation errors.
 
     If ``kinds``, ``nodes`` or ``duration_us`` is None, validation against it is skipped. ``roles``
-    lists the roles that an entry may target.
+    lists the roles that an entry may target, or name in a membership change.
     """
     if not isinstance(value, (list, tuple)):
         raise FieldError(value, f"a list, each item {_ITEM}")
     known = None if nodes is None else dict.fromkeys(nodes)
     named = {} if kinds is None else kinds.named
     parse_node = partial(_parse_node, nodes=known, roles=roles, kinds=named)
-    items = parse_each(value, partial(_parse_item, kinds, duration_us, parse_node, known))
+    items = parse_each(value, partial(_parse_item, kinds, duration_us, parse_node, known, roles))
     calls = sum(item.times for item in items)
     if calls > MAX_CALLS:
         raise FieldError(calls, f"at most {MAX_CALLS} calls")
@@ -94,6 +95,7 @@ def _parse_item(
     duration_us: int | None,
     parse_node: Callable[[object], WorkloadTarget],
     nodes: Mapping[str, None] | None,
+    roles: tuple[str, ...],
     value: object,
 ) -> WorkItem:
     if not isinstance(value, Mapping):
@@ -113,7 +115,7 @@ def _parse_item(
         return value
 
     invoke = fields.read_required("invoke", parse_invoke, "the name of an operation")
-    arguments = _read_arguments(fields, invoke if isinstance(invoke, type) else None, nodes)
+    arguments = _read_arguments(fields, invoke if isinstance(invoke, type) else None, nodes, roles)
     optional = fields.read_optional("optional", parse_flag, False)
     _check_times(fields, at_us, every_us, times, duration_us)
     fields.raise_errors()
@@ -141,7 +143,7 @@ def parse_command_entry(
     fields = Fields(value, (key for key in _KEYS if key != "optional"), "a client's call")
     at_us, every_us, times = _read_times(fields, duration_us)
     node = fields.read_optional("node", parse_node, None)
-    arguments = _read_arguments(fields, command, None)
+    arguments = _read_arguments(fields, command, None, ())
     _check_times(fields, at_us, every_us, times, duration_us)
     fields.raise_errors()
     return WorkItem(at_us, command.__name__, arguments, node, every_us, times)
@@ -189,7 +191,7 @@ def _parse_node(
 
 
 def _read_arguments(
-    fields: Fields, operation: type | None, nodes: Mapping[str, None] | None
+    fields: Fields, operation: type | None, nodes: Mapping[str, None] | None, roles: tuple[str, ...]
 ) -> dict[str, Any]:
     """Parse an operation's arguments from the ``with`` key, recording errors in ``fields``."""
     given = fields.value.get("with", {})
@@ -202,7 +204,8 @@ def _read_arguments(
     try:
         arguments = _parse_arguments(operation, given or {})
         if nodes is not None and "{i}" not in str(arguments):
-            check_nodes(operation, arguments, nodes)
+            named_roles = roles_in(arguments.get("changes"), roles, nodes)
+            check_nodes(operation, arguments, [*nodes, *named_roles])
         return arguments
     except FieldError as error:
         fields.errors.append(error.with_path_prefix("with"))
@@ -287,12 +290,22 @@ def schedule(cluster: Cluster, workload: Sequence[WorkItem], kinds: Kinds) -> No
             node = _first_running(cluster, nodes)
         if not node:
             node = cluster.streams["workload"].choice(nodes)
-        cluster.invoke(node, call_of(item, operation, number))
+        changes = item.arguments.get("changes")
+        roles = roles_in(changes, kinds.roles, cluster.nodes) if changes else []
+        holders = {role: _node_with_role(cluster, nodes, role) for role in roles}
+        request, failure = resolve_roles(call_of(item, operation, number), holders)
+        if failure is None:
+            cluster.invoke(node, request)
+        else:  # like a call at a crashed node, it is in the history and not in the trace
+            record = OperationRecord(len(cluster.history), node, request, cluster.now)
+            cluster.history.append(record)
+            cluster.refused_operations.add(record.id)
+            cluster.complete_operation(record.id, failure)
 
     rank = CALLS
     for item in workload:
         cls = operation_class(kinds, item.invoke, item.node)
-        nodes = nodes_handling(kinds, cls) if item.node is None else ()
+        nodes = nodes_handling(kinds, cls)
         for number in range(item.times):
             at_us = cluster.startup.offset_us + item.at_us + number * item.every_us
             cluster.engine.call_at_with_priority(at_us, rank, call, (item, cls, number + 1, nodes))

@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from splitbrain import explore
 from splitbrain.protocols.consensus.raft.configuration import AddVoter, Remove
 from splitbrain.scenarios.runner import run_scenario
 from tests.scenarios.process.building import refused, scenario
@@ -24,6 +25,36 @@ def test_node_may_have_the_same_name_as_a_role() -> None:
 
 def test_unknown_role_is_rejected() -> None:
     assert "given 'leadr'" in refused(workload=line(node="leadr"))
+
+
+def removal(role: str) -> list[dict[str, Any]]:
+    return line(invoke="ChangeMembership", **{"with": {"changes": [{"remove": role}]}})
+
+
+def test_a_role_in_a_membership_change_is_resolved_at_the_call() -> None:
+    made = scenario(workload=removal("leader"))
+    calls = [run_scenario(made, seed).history[0] for seed in range(1, 6)]
+    # Only the leader can accept a change, so the node that was asked has removed itself.
+    assert all(one.outcome.kind == "ok" for one in calls)
+    assert all(one.call.changes == (Remove(one.node),) for one in calls)
+    assert len({one.node for one in calls}) > 1
+
+
+def test_a_membership_change_fails_if_no_node_has_its_role() -> None:
+    run = run_scenario(scenario(workload=removal("candidate")), 1)
+    assert run.history[0].outcome.value == "no node has the role candidate"
+    assert run.verdict.verdict == "unknown"
+
+
+def test_a_name_in_a_membership_change_is_a_node_before_it_is_a_role() -> None:
+    run = run_scenario(scenario(nodes=["candidate", "n2", "n3"], workload=removal("candidate")), 1)
+    assert run.history[0].outcome.kind == "ok"
+    assert "given 'leadr'" in refused(workload=removal("leadr"))
+
+
+def test_the_model_checker_refuses_a_role_in_a_membership_change() -> None:
+    with pytest.raises(ValueError, match="a node in a membership change"):
+        explore(scenario(workload=removal("leader")))
 
 
 def test_membership_changes_are_parsed() -> None:

@@ -21,6 +21,7 @@ from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.process.registry import resolve
 from splitbrain.scenarios.traffic.client_processes import client_process
 from splitbrain.scenarios.traffic.drawn_calls import sample_calls
+from splitbrain.scenarios.traffic.membership_roles import roles_in
 from splitbrain.search.model_checking.checks import with_checks
 from splitbrain.search.model_checking.client_calls import (
     traffic_calls_by_client,
@@ -81,6 +82,10 @@ def model_of_scenario(
             path=("protocol",),
             hint="fuzz it with `splitbrain fuzz`",
         )
+    for item in scenario.workload:
+        if roles := roles_in(item.arguments.get("changes"), scenario.kinds.roles, scenario.nodes):
+            allowed = "a node in a membership change: the model checker fixes its calls in advance"
+            raise FieldError(roles[0], allowed, path=("workload",))
     traffic, make = scenario.traffic, scenario.maker()
     nodes = {node: make(node) for node in scenario.nodes}
     operations, more = workload_calls_by_node(scenario, calls)
