@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any, Literal
 
 import splitbrain as sb
-from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.explainer import explain
 from splitbrain.scenarios.reading.yaml import read_yaml
 
 CASES: Any = read_yaml(Path(__file__).with_name("causes_cases.yaml").read_bytes()).value

@@ -26,10 +26,10 @@ import splitbrain as sb
 from benchmarks.changes import all_cases
 from benchmarks.changes.cases import FEATURES, GENERAL, SCRATCH, Case
 from benchmarks.changes.combined import class_of, own_classes, with_correct_changes
-from splitbrain.report import explanation as explaining
-from splitbrain.report.explanation.departures.search import Finding, find_departure
+from splitbrain.report.explanation import explainer
 from splitbrain.report.explanation.model import Departure, Explanation
-from splitbrain.report.explanation.needed_faults import FaultTrials
+from splitbrain.report.explanation.reruns.departures.search import Finding, find_departure
+from splitbrain.report.explanation.violation.fault_trials import FaultTrials
 from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.reading.yaml import read_yaml
 
@@ -119,10 +119,10 @@ def explain_twice(case: Case, run: sb.RunResult, is_combined: bool) -> Row:
             key: value for key, value in run.known.items() if type(value) is not Explanation
         }
         with (
-            patch.object(explaining, "find_departure", find),
-            patch.object(explaining, "try_without_faults", return_value=FaultTrials()),
+            patch.object(explainer, "find_departure", find),
+            patch.object(explainer, "try_without_faults", return_value=FaultTrials()),
         ):
-            explanation = explaining.explain(run)
+            explanation = explainer.explain(run)
         assert explanation is not None
         return explanation
 

@@ -10,7 +10,7 @@ from html.parser import HTMLParser
 import pytest
 
 from splitbrain import campaign, plot, run, shrink, sweep
-from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.explainer import explain
 from splitbrain.report.explanation.model import Explanation, Location, Step, WitnessOperation
 from splitbrain.sim import notebook_html as html
 from splitbrain.sim.check.result import Counterexample, Ok, Violated

@@ -10,7 +10,7 @@ import pytest
 
 from docs.chapters import SIZES
 from splitbrain import run
-from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.explainer import explain
 from splitbrain.report.explanation.model import (
     Departure,
     Explanation,

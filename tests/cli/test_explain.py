@@ -7,8 +7,8 @@ import json
 import pytest
 
 import splitbrain as sb
-from splitbrain.report.explanation.mermaid import to_mermaid
 from splitbrain.report.explanation.model import Explanation
+from splitbrain.report.explanation.narrative.mermaid import to_mermaid
 
 pytestmark = pytest.mark.moderate
 

@@ -12,8 +12,8 @@ from typing import Any
 import pytest
 
 import splitbrain as sb
-from splitbrain.report.explanation.brief import counterexample_lines
 from splitbrain.report.explanation.model import Explanation
+from splitbrain.report.explanation.narrative.brief import counterexample_lines
 from splitbrain.search.campaign import explanations
 from splitbrain.search.campaign.stored_failures import seeds_by_kind
 from splitbrain.search.shrinking.candidates import CandidateRunner

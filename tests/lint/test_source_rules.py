@@ -328,10 +328,10 @@ EXPECTED_MATCHES = {
     "views/viewer/page_data.py": (" - at `$",),
     # The user's input, and the payloads of the user's programs.
     "faults/targets.py": ("| the others",),
-    "report/explanation/facts.py": ("_CHECKSUM", "re.sub"),
-    "report/explanation/payloads.py": (" bytes", "endswith('…')"),
+    "report/explanation/events/facts.py": ("_CHECKSUM", "re.sub"),
+    "report/explanation/events/payloads.py": (" bytes", "endswith('…')"),
     # Placeholders, for which the writer and the reader share a constant.
-    "report/explanation/properties.py": ("CUSTOM_INVARIANT", "RAFT_CLAUSE"),
+    "report/explanation/violation/properties.py": ("CUSTOM_INVARIANT", "RAFT_CLAUSE"),
 }
 """For the files that may match text, a part of each expression that does."""
 

@@ -11,7 +11,8 @@ from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
 from splitbrain.report.diagnosis.model import Cause
 from splitbrain.report.diagnosis.refusals import find_refusals
 from splitbrain.report.diagnosis.violations import explain_refusals
-from splitbrain.report.explanation import Explanation, explain
+from splitbrain.report.explanation.explainer import explain
+from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.metrics_brief import describe_transactions
 from splitbrain.report.run_brief import brief_report
 from splitbrain.report.run_timeline.narration import narrate

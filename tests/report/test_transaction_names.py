@@ -3,7 +3,7 @@
 import pytest
 
 import splitbrain as sb
-from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.explainer import explain
 from splitbrain.report.run_timeline import timeline
 from splitbrain.scenarios.loader import from_value
 

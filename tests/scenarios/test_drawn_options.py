@@ -7,7 +7,7 @@ from fnmatch import fnmatch
 import pytest
 
 import splitbrain as sb
-from splitbrain.report.explanation.brief import WIDTH
+from splitbrain.report.explanation.narrative.brief import WIDTH
 from splitbrain.scenarios.drawn_options import (
     OPTIONS,
     describe_drawn_options,

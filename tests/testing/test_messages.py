@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 
 import splitbrain as sb
 from splitbrain.cli import main
-from splitbrain.report import explanation
+from splitbrain.report.explanation import explainer
 from splitbrain.sim.check.workloads.reporting import define_anomaly
 from splitbrain.testing import ClusterMachine, check, messages, step_invariant
 from splitbrain.testing.session import SESSIONS, Session
@@ -302,7 +302,7 @@ def cut_off(until_ms=4999):
 def test_message_contains_the_explanation_of_the_run():
     with pytest.raises(AssertionError) as caught:
         check(cut_off())
-    assert str(explanation.explain(sb.run(cut_off(), 0))) in str(caught.value)
+    assert str(explainer.explain(sb.run(cut_off(), 0))) in str(caught.value)
 
 
 @pytest.mark.slow

@@ -8,7 +8,7 @@ from pathlib import Path
 from splitbrain._api.campaigns import CampaignResult
 from splitbrain._api.errors import ArgumentError
 from splitbrain._api.shrinking import ShrinkResult
-from splitbrain.report import explanation
+from splitbrain.report.explanation import explainer
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.scenarios.checks.violation_kinds import current_kind, failures
 from splitbrain.scenarios.runs.result import RunResult
@@ -51,7 +51,7 @@ def explain(
     kind = None if kind is None else current_kind(kind)
     if isinstance(run, RunResult):
         _check_kind(kind, [name for name, _ in failures(run)])
-        return explanation.explain(run, kind)
+        return explainer.explain(run, kind)
     by_kind = _explanations_by_kind(run, kind)
     _check_kind(kind, [*by_kind])
     wanted = [name for name in by_kind if kind in (None, name)]

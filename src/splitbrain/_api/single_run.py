@@ -177,7 +177,7 @@ def confirm(result: RunResult) -> None:
 
 def explained_error(result: RunResult) -> BaseException:
     """Return the exception that ended a run, with its explanation as an attribute and a note."""
-    from splitbrain.report.explanation import explain
+    from splitbrain.report.explanation.explainer import explain
 
     assert result.error is not None
     try:
@@ -223,7 +223,7 @@ def save_stopped_run(
 
     Returns its ``result.json`` data, or None if it could not be stored.
     """
-    from splitbrain.report.explanation import without_reruns
+    from splitbrain.report.explanation.explainer import without_reruns
     from splitbrain.report.run_summary import last_lines, location_lines
 
     try:

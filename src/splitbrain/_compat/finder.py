@@ -76,7 +76,7 @@ def _former_submodules() -> dict[str, list[str]]:
 
 def _former_submodule(package: str, name: str) -> ModuleType:
     """Resolve the attribute ``package.name`` if a submodule of that name has moved."""
-    if name not in _former_submodules()[package]:
+    if name not in _former_submodules().get(package, ()):
         raise AttributeError(f"module {package!r} has no attribute {name!r}")
     return import_module(f"{package}.{name}")
 
@@ -85,7 +85,7 @@ def _moved_name(module: str, old: str) -> object:
     """Resolve the attribute ``module.old`` if it has moved to another module."""
     home, _, name = renamed_names()[module].get(old, "").rpartition(":")
     if not home:
-        raise AttributeError(f"module {module!r} has no attribute {old!r}")
+        return _former_submodule(module, old)
     return getattr(import_module(home.removeprefix("^")), name)
 
 

@@ -15,7 +15,7 @@ from splitbrain.cli.common import note, print_json, print_report
 from splitbrain.cli.error_handling import close_quietly
 from splitbrain.cli.seed_runner import sigterm_as_interrupt
 from splitbrain.report import run_brief, run_summary
-from splitbrain.report.explanation import explain, without_reruns
+from splitbrain.report.explanation.explainer import explain, without_reruns
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.result import RunResult

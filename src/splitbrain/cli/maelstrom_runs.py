@@ -14,7 +14,7 @@ from splitbrain._user_warnings import warn_user
 from splitbrain.cli.common import note, print_result
 from splitbrain.cli.progress import progress
 from splitbrain.protocols.values import NodeId
-from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.explainer import explain
 from splitbrain.report.run_summary import location_lines, replay_command, report, speed
 from splitbrain.report.table import coloured
 from splitbrain.scenarios.loader import scenario_of

@@ -300,7 +300,7 @@ def _full_report(result: ShrinkResult) -> Iterator[str]:
 
 
 def _brief_report(result: ShrinkResult) -> Iterator[str]:
-    from splitbrain.report.explanation.brief import counterexample_lines, wrapped
+    from splitbrain.report.explanation.narrative.brief import counterexample_lines, wrapped
 
     sizes = [
         f"{name} {before:,}" + (f" → {after:,}" if after != before else "")

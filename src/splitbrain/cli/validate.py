@@ -67,7 +67,7 @@ def _examine(file: str, changes: tuple[str, ...]) -> tuple[Scenario | None, list
 
 def _report(file: str, scenario: Scenario | None, problems: list[Problem]) -> None:
     from splitbrain.report.assumptions import assumption_lines
-    from splitbrain.report.explanation.brief import wrapped
+    from splitbrain.report.explanation.narrative.brief import wrapped
     from splitbrain.sim.units import format_duration
 
     if scenario is not None:

@@ -22,8 +22,14 @@ from splitbrain._runtime.text import (
     truncate,
 )
 from splitbrain.report.campaign_remarks import campaign_remarks, has_line_to_paste, shows_limits
-from splitbrain.report.explanation.brief import WIDTH, cause_lines, first_few, story_lines, wrapped
 from splitbrain.report.explanation.model import Explanation
+from splitbrain.report.explanation.narrative.brief import (
+    WIDTH,
+    cause_lines,
+    first_few,
+    story_lines,
+    wrapped,
+)
 from splitbrain.report.many_runs import labelled_lines, note_lines, warning_lines
 from splitbrain.report.needed_options import reported_needs
 from splitbrain.report.number_format import format_timestamp

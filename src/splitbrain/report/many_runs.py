@@ -7,7 +7,7 @@ from textwrap import wrap
 from typing import Any
 
 from splitbrain._runtime.text import pluralize
-from splitbrain.report.explanation.brief import wrapped
+from splitbrain.report.explanation.narrative.brief import wrapped
 from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import WIDTH, coloured
 

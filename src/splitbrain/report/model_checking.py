@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING
 from splitbrain._runtime import shell
 from splitbrain._runtime.text import pluralize
 from splitbrain.protocols.values import MS
-from splitbrain.report.explanation import explain
-from splitbrain.report.explanation.brief import wrapped
+from splitbrain.report.explanation.explainer import explain
+from splitbrain.report.explanation.narrative.brief import wrapped
 from splitbrain.report.many_runs import labelled_lines
 from splitbrain.report.run_summary import VERDICT_LABELS
 from splitbrain.report.table import coloured, columns

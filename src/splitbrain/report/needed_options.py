@@ -7,7 +7,7 @@ from typing import Any
 
 from splitbrain._runtime import shell
 from splitbrain._runtime.text import join_with_and, pluralize
-from splitbrain.report.explanation.brief import wrapped
+from splitbrain.report.explanation.narrative.brief import wrapped
 from splitbrain.report.sanitize import one_line
 
 Failure = Mapping[str, Any]

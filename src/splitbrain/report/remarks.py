@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from splitbrain._runtime.remarks import Kind, Remark
-from splitbrain.report.explanation.brief import wrapped
+from splitbrain.report.explanation.narrative.brief import wrapped
 from splitbrain.report.sanitize import one_line
 from splitbrain.scenarios.model import Scenario
 

@@ -14,8 +14,8 @@ from typing import TYPE_CHECKING, Any
 from splitbrain._runtime import shell
 from splitbrain._runtime.text import join_first, pluralize, truncate
 from splitbrain.report.assumptions import supposition_lines
-from splitbrain.report.explanation import explain, without_reruns
-from splitbrain.report.explanation.brief import (
+from splitbrain.report.explanation.explainer import explain, without_reruns
+from splitbrain.report.explanation.narrative.brief import (
     WIDTH,
     cause_lines,
     first_few,

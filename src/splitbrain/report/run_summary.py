@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime import shell
 from splitbrain.report.assumptions import assumed_section_lines
-from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.explainer import explain
 from splitbrain.report.many_runs import VERDICT_LABELS as VERDICT_LABELS
 from splitbrain.report.metrics import metric_lines
 from splitbrain.report.number_format import count

@@ -8,8 +8,8 @@ from typing import Any
 from splitbrain._runtime.text import pluralize
 from splitbrain.report.assumptions import assumed_section_lines, assumption_remarks
 from splitbrain.report.campaign import MAX_EXPLAINED_KINDS
-from splitbrain.report.explanation.brief import counterexample_lines
 from splitbrain.report.explanation.model import Explanation
+from splitbrain.report.explanation.narrative.brief import counterexample_lines
 from splitbrain.report.many_runs import verdict_lines
 from splitbrain.report.remarks import Remarks, for_each_node
 from splitbrain.report.run_summary import replay_command, scenario_heading

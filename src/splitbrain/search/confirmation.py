@@ -16,7 +16,7 @@ from contextlib import suppress
 
 from splitbrain._runtime import hash_seed
 from splitbrain._runtime.example_tally import record_failed_program
-from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.explainer import explain
 from splitbrain.scenarios.checks.violation_kinds import HUNG, failures
 from splitbrain.scenarios.process.command_executables import has_traced_commands
 from splitbrain.scenarios.process.nondeterminism import Finding

@@ -8,9 +8,9 @@ from dataclasses import replace
 from typing import Any
 
 from splitbrain._runtime.example_tally import OPEN, record_failed_program
-from splitbrain.report.explanation import explain
-from splitbrain.report.explanation.brief import wrapped
+from splitbrain.report.explanation.explainer import explain
 from splitbrain.report.explanation.model import Explanation
+from splitbrain.report.explanation.narrative.brief import wrapped
 from splitbrain.report.sanitize import one_line, printable
 from splitbrain.scenarios import releases
 from splitbrain.scenarios.checks.violation_kinds import failures

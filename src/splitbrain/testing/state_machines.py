@@ -16,11 +16,11 @@ from splitbrain._runtime.error_attribution import RunError, describe_error, inne
 from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.protocols.machines import COMMANDS
 from splitbrain.protocols.step import recovered
-from splitbrain.report.explanation import explain_witness
-from splitbrain.report.explanation.locations import handler_line
+from splitbrain.report.explanation.explainer import explain_witness
 from splitbrain.report.explanation.model import Explanation, Location
-from splitbrain.report.explanation.properties import fields_read
-from splitbrain.report.explanation.witness import Witness
+from splitbrain.report.explanation.reruns.locations import handler_line
+from splitbrain.report.explanation.violation.properties import fields_read
+from splitbrain.report.explanation.violation.witness import Witness
 from splitbrain.report.trace_index import LazyEvents
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.runs.initial_states import process_states

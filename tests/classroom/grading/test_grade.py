@@ -26,7 +26,7 @@ from splitbrain.classroom.grading.imports import forbidden_import
 from splitbrain.classroom.grading.reports import brief_lines, write_reports
 from splitbrain.classroom.grading.results import Grade, Outcome, StageGrade
 from splitbrain.classroom.grading.submissions import find_submissions, read_submission
-from splitbrain.report.explanation import Explanation
+from splitbrain.report.explanation.model import Explanation
 from splitbrain.scenarios.loader import read_raw
 from splitbrain.scenarios.reading.errors import ScenarioError
 from tests.classroom.grading.patches import BUGS, patched

@@ -10,7 +10,7 @@ import splitbrain as sb
 from splitbrain.classroom.live.playgrounds import PLAYGROUNDS
 from splitbrain.classroom.live.session import Session
 from splitbrain.classroom.site.offline_classroom import TabRoom
-from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.explainer import explain
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.guarantees import MAIN_RULES
 from splitbrain.scenarios.checks.violation_kinds import error_as_violation

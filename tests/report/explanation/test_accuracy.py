@@ -5,7 +5,7 @@ import dataclasses
 import pytest
 
 import splitbrain as sb
-from splitbrain.report.explanation.facts import _OWN_FIELDS
+from splitbrain.report.explanation.events.facts import _OWN_FIELDS
 from splitbrain.sim.programs import output
 from splitbrain.sim.programs.host import machine
 from splitbrain.sim.programs.host.net import packets

@@ -11,7 +11,7 @@ from unittest.mock import patch
 import splitbrain as sb
 from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
 from splitbrain.protocols.detectors.observations import Suspect
-from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.explainer import explain
 from splitbrain.report.run_summary import report
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.loader import scenario_of

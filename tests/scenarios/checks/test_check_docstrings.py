@@ -3,7 +3,7 @@
 import pytest
 
 import splitbrain as sb
-from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.explainer import explain
 from splitbrain.scenarios.checks.docstrings import without_markup
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.runner import run_scenario

@@ -15,7 +15,7 @@ from splitbrain.protocols.client import ok
 from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import Log, Map
-from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.explainer import explain
 from splitbrain.report.metrics import metric_lines
 from splitbrain.report.run_summary import report
 from splitbrain.scenarios.checks.bundled import CHECK_CONTRACTS

@@ -4,7 +4,7 @@ import pytest
 
 import splitbrain as sb
 from benchmarks.changes.general import ivy, safra
-from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.explainer import explain
 
 pytestmark = pytest.mark.moderate
 

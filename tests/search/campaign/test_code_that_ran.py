@@ -11,7 +11,7 @@ import splitbrain as sb
 from splitbrain.protocols.consensus.raft.options import RaftOptions
 from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.protocols.detectors.heartbeat import PushHeartbeat
-from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.explainer import explain
 
 pytestmark = pytest.mark.moderate
 

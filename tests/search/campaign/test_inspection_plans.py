@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 import splitbrain as sb
-from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.explainer import explain
 from splitbrain.sim.cluster import Cluster
 
 pytestmark = pytest.mark.moderate

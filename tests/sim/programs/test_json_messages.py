@@ -3,7 +3,7 @@
 import pytest
 
 import splitbrain as sb
-from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.explainer import explain
 from splitbrain.sim.programs.json_messages import find_type_field
 from tests.sim.programs.command.conftest import project  # noqa: F401
 

@@ -25,7 +25,7 @@ from splitbrain.classroom.grading.assignment import write_files
 from splitbrain.classroom.grading.gradebook import feedback_folder
 from splitbrain.classroom.grading.results import Grade, StageGrade
 from splitbrain.classroom.grading.supervisor import HASH_SEED
-from splitbrain.report.explanation.brief import counterexample_lines, wrapped
+from splitbrain.report.explanation.narrative.brief import counterexample_lines, wrapped
 from splitbrain.report.sanitize import printable
 
 _MAX_REASON = 300

@@ -32,7 +32,7 @@ from splitbrain.classroom.grading.results import Outcome
 from splitbrain.classroom.grading.spec_file import SpecFile
 from splitbrain.protocols.api import ProtocolError
 from splitbrain.protocols.machines import is_read_only
-from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.explainer import explain
 from splitbrain.report.number_format import duration
 from splitbrain.scenarios import releases
 from splitbrain.scenarios.checks import recovers

@@ -311,7 +311,7 @@ class Explanation(Struct, frozen=True, kw_only=True):
         Args:
             faults: Whether to list the `faults` of an explanation that has no timeline.
         """
-        from splitbrain.report.explanation.brief import brief_lines
+        from splitbrain.report.explanation.narrative.brief import brief_lines
 
         yield from brief_lines(self, faults)
 
@@ -320,7 +320,7 @@ class Explanation(Struct, frozen=True, kw_only=True):
 
     def to_mermaid(self) -> str:
         """Return the source of a Mermaid sequence diagram, without a code fence."""
-        from splitbrain.report.explanation.mermaid import to_mermaid
+        from splitbrain.report.explanation.narrative.mermaid import to_mermaid
 
         return to_mermaid(self)
 

@@ -69,7 +69,7 @@ def _explain_seed(
     plan: InspectionPlan | None,
     unprinted: Container[str],
 ) -> dict[str, dict[str, Any] | None]:
-    from splitbrain.report.explanation import explain
+    from splitbrain.report.explanation.explainer import explain
     from splitbrain.scenarios.runner import run_scenario
     from splitbrain.search.determinism import run_in_new_process
 

@@ -16,8 +16,8 @@ from functools import lru_cache, partial
 from hashlib import sha256
 
 from splitbrain._runtime.watchdog import TimeUp, call_with_timeout
-from splitbrain.report.explanation import explained_program_steps
-from splitbrain.report.explanation.app_state import failed_checks, names_used_by
+from splitbrain.report.explanation.explainer import explained_program_steps
+from splitbrain.report.explanation.reruns.app_state import failed_checks, names_used_by
 from splitbrain.scenarios import rerun
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.model import Scenario

@@ -19,7 +19,7 @@ from typing import Any
 from splitbrain._runtime.error_attribution import error_location
 from splitbrain._runtime.watchdog import TimeUp, call_with_timeout
 from splitbrain.protocols.api import ProtocolError
-from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.explainer import explain
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.scenarios.auto.departures import departures
 from splitbrain.scenarios.checks import recovers

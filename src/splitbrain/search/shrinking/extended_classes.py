@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import replace
 
-from splitbrain.report.explanation.departures.parents import own_ancestors
+from splitbrain.report.explanation.reruns.departures.parents import own_ancestors
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.class_loading import Protocol

@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 import msgspec
 
 from splitbrain._runtime import shell
-from splitbrain.report.explanation import explain_stored
+from splitbrain.report.explanation.explainer import explain_stored
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.scenarios.checks.violation_kinds import current_kind
 from splitbrain.scenarios.runs.run_directory import RESULT, TRACE, read_result, trace_file

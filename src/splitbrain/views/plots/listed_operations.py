@@ -73,8 +73,8 @@ def counterexample_of_run(run: RunResult) -> list[ListedOperation]:
     if run.verdict.verdict != "violated":
         return []
     # Imported late, because most runs hold. `explain` itself would repeat the run.
-    from splitbrain.report.explanation.exceptions import events_with_failed_step
-    from splitbrain.report.explanation.witness import witness_of
+    from splitbrain.report.explanation.diagnoses.exceptions import events_with_failed_step
+    from splitbrain.report.explanation.violation.witness import witness_of
     from splitbrain.scenarios.checks.violation_kinds import failures
 
     kind, violation = failures(run)[0]

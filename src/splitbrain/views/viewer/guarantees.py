@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
-from splitbrain.report.explanation.witness import Witness, witness_of
+from splitbrain.report.explanation.violation.witness import Witness, witness_of
 from splitbrain.report.trace_index import LazyEvents
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.definition import display_name

@@ -15,7 +15,7 @@ from typing import Any
 
 import msgspec
 
-from splitbrain.report.explanation import explain_stored
+from splitbrain.report.explanation.explainer import explain_stored
 from splitbrain.report.run_timeline import current_timeline, fault_words
 from splitbrain.report.run_timeline.narration import narrate
 from splitbrain.report.run_timeline.record import RunRecord, record_trace

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any, NotRequired, TypeAlias, TypedDict, Union
 import msgspec
 
 from splitbrain.protocols.contract import declaration_of
-from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.explainer import explain
 from splitbrain.report.run_timeline.record import RunRecord, record_run, untraced_of
 from splitbrain.scenarios.runs.result import header
 from splitbrain.scenarios.runs.run_directory import RESULT, StoredRun, read_result, trace_file

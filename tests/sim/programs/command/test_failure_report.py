@@ -3,7 +3,7 @@
 import pytest
 
 from splitbrain._runtime.slow_run_notice import slow_run_notice
-from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.explainer import explain
 from splitbrain.scenarios import runner
 from splitbrain.scenarios.run_status import announce_if_slow
 

@@ -5,7 +5,7 @@ import json
 import pytest
 
 import splitbrain as sb
-from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.explainer import explain
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.programs.output import Output
 from splitbrain.testing import check_regression

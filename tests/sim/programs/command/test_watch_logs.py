@@ -7,7 +7,7 @@ from click.testing import CliRunner
 
 import splitbrain as sb
 from splitbrain.cli import main
-from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.explainer import explain
 from splitbrain.report.run_brief import brief_report
 from splitbrain.report.run_timeline.record import record_run
 from splitbrain.scenarios.loader import trust_commands

@@ -13,7 +13,7 @@ from click.testing import CliRunner
 
 import splitbrain as sb
 from splitbrain.cli import main
-from splitbrain.report.explanation import explain
+from splitbrain.report.explanation.explainer import explain
 from splitbrain.sim.programs.lifecycle import CannotRun
 from splitbrain.sim.programs.linux import incarnation
 from splitbrain.sim.programs.linux.syscalls import table

@@ -1,0 +1,457 @@
+"""Puts an explanation together: `explain` calls the other modules of this package in turn."""
+
+from __future__ import annotations
+
+import os
+import warnings
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import contextmanager, redirect_stderr, redirect_stdout, suppress
+from dataclasses import replace
+from functools import partial
+from typing import TYPE_CHECKING, Any, TypeVar
+
+import msgspec
+
+from splitbrain._runtime.slow_run_notice import slow_run_notice
+from splitbrain._runtime.stdout_alias import STDOUT_TO_STDERR
+from splitbrain._runtime.text import join_first, pluralize
+from splitbrain._runtime.watchdog import TimeUp
+from splitbrain._user_warnings import warn_user
+from splitbrain.report.explanation.diagnoses.amnesia import describe_amnesia
+from splitbrain.report.explanation.diagnoses.byte_values import with_legend_of_bytes
+from splitbrain.report.explanation.diagnoses.causes import ignored_messages, with_causes
+from splitbrain.report.explanation.diagnoses.clocks import describe_clocks
+from splitbrain.report.explanation.diagnoses.exceptions import (
+    events_with_failed_step,
+    with_exception,
+)
+from splitbrain.report.explanation.diagnoses.stopped_timers import describe_stopped_timers
+from splitbrain.report.explanation.diagnoses.threads import with_threads
+from splitbrain.report.explanation.events.payloads import add_printable_parts
+from splitbrain.report.explanation.model import Explanation, with_diagnoses
+from splitbrain.report.explanation.narrative.story_steps import with_gists
+from splitbrain.report.explanation.narrative.story_timeline import with_timeline
+from splitbrain.report.explanation.reruns.app_state import with_app_state
+from splitbrain.report.explanation.reruns.changed_defaults import describe_changed_defaults
+from splitbrain.report.explanation.reruns.departures.search import (
+    Finding,
+    find_departure,
+    subclasses_in,
+)
+from splitbrain.report.explanation.reruns.departures.wording import describe_departure
+from splitbrain.report.explanation.reruns.locations import program_steps, with_locations
+from splitbrain.report.explanation.reruns.needed_faults import try_without_faults
+from splitbrain.report.explanation.reruns.same_failure import Failure
+from splitbrain.report.explanation.reruns.start_races import describe_start_race
+from splitbrain.report.explanation.step_selection.candidates import Candidates
+from splitbrain.report.explanation.step_selection.chain import Chain
+from splitbrain.report.explanation.step_selection.selection import select_steps, steps_of_feature
+from splitbrain.report.explanation.step_selection.state import offending_state, replay_steps
+from splitbrain.report.explanation.violation.witness import Witness, stored_witness, witness_of
+from splitbrain.report.explanation.wording.steps import StepWriter, without_repeated_drops
+from splitbrain.report.trace_index import LazyEvents
+from splitbrain.scenarios.checks.registry import with_deferral
+from splitbrain.scenarios.checks.search_budget import Deferral, has_unfinished_search
+from splitbrain.scenarios.checks.violation_kinds import HUNG, failures
+from splitbrain.scenarios.runner import repeat_run, run_scenario
+from splitbrain.scenarios.runs.initial_states import initial_states as states_at_start
+from splitbrain.sim.check.override_guesses import describe_former_names
+from splitbrain.sim.programs.refusals import Refusals
+from splitbrain.sim.programs.snapshot_format import MAX_ITEMS
+from splitbrain.sim.trace.replay import with_lasting_watched_logs
+from splitbrain.sim.trace.validate import WIRE
+
+if TYPE_CHECKING:
+    from splitbrain.scenarios.model import Scenario
+    from splitbrain.scenarios.runs.result import RunResult
+    from splitbrain.sim.check.result import Violated
+
+T = TypeVar("T")
+_MAX_RERUN_MESSAGES = 1_000_000  # a longer run was probably left unrecorded to save memory
+_MAX_SHORTENED = 3
+_NOT_REPEATED = "The failure does not repeat when its seed runs again, so no steps are known"
+_NO_TRACE = "The steps are not known, because there is no trace of this failure"
+_NEEDS_CLOCKS = (
+    "With exact clocks, the same run does not have this failure, perhaps only because timers shift"
+)
+
+
+def explain(
+    run: RunResult, kind: str | None = None, *, rerun: bool = True, try_faults: bool = True
+) -> Explanation | None:
+    """Explain a run's earliest failure, or the one of ``kind``; return None if there is none.
+
+    If ``rerun`` allows it, a run without a trace is repeated with one. With ``try_faults`` as well,
+    the run is repeated with fewer faults, to find those that it needs, and with the bundled class
+    beside a subclass, to find where that departs from it. The result is cached.
+    """
+    matching = [(name, result) for name, result in failures(run) if kind in (None, name)]
+    if not matching:
+        return None
+    kind, violation = matching[0]
+    if run.known.get(without_reruns):
+        cache_key: tuple[object, ...] = (Explanation, kind)
+        from_trace = partial(_explain_from_trace, run, kind)
+        compute = partial(_or_else, from_trace, _verdict_only(run, kind, violation))
+    else:
+        # An explanation that was made without trials must not answer a later call that wants them.
+        has_trials = bool(run.usage or subclasses_in(run))
+        try_faults = try_faults and has_trials and not run.nondeterminism
+        cache_key = (Explanation, kind, try_faults)
+        compute = partial(_explain_failure, run, kind, violation, rerun, try_faults)
+    if cache_key not in run.known:
+        run.known[cache_key] = compute()
+    explanation: Explanation = run.known[cache_key]
+    return explanation
+
+
+@contextmanager
+def without_reruns(run: RunResult) -> Iterator[None]:
+    """Within this context, let `explain` read only the trace of ``run``, whoever calls it.
+
+    A run can then be reported and stored at once. Its explanation lacks what reruns find out: the
+    needed faults, the source lines and the variables of programs.
+    """
+    run.known[without_reruns] = True
+    try:
+        yield
+    finally:
+        del run.known[without_reruns]
+
+
+def _explain_from_trace(run: RunResult, kind: str) -> Explanation:
+    witness, events = _witness_and_events(run, kind)
+    return with_exception(explain_witness(witness, events, states_at_start(run)), run)
+
+
+def _explain_failure(
+    run: RunResult, kind: str, violation: Violated, rerun: bool, try_faults: bool
+) -> Explanation:
+    recorded = _recorded(run, kind) if rerun else run
+    explained_run = run if recorded is None else recorded
+    explanation = _or_else(
+        partial(_explain_recorded, explained_run, kind, rerun, try_faults),
+        partial_result=_verdict_only(run, kind, violation),
+    )
+    if recorded is None:
+        explanation = msgspec.structs.replace(
+            explanation,
+            notes=_as_not_repeated(explanation.notes),
+            diagnoses=_as_not_repeated(explanation.diagnoses or ()),
+        )
+    if run.on == "simulator":
+        refusals = run.cluster.get_or_create_shared_state(Refusals)
+        if refused := refusals.describe(explanation.time_us):
+            explanation = with_diagnoses(explanation, refused)
+        if former_names := describe_former_names(one.process for one in run.cluster.nodes.values()):
+            explanation = with_diagnoses(explanation, former_names)
+    return explanation
+
+
+def _as_not_repeated(notes: Iterable[str]) -> tuple[str, ...]:
+    return tuple(_NOT_REPEATED if note == _NO_TRACE else note for note in notes)
+
+
+def explained_program_steps(run: RunResult, kind: str) -> list[int]:
+    """Return the ids of the steps whose source lines `explain` can find only by a rerun."""
+    witness, events = _witness_and_events(run, kind)
+    explanation = _explain_with_app_state(run, witness, events)
+    return program_steps(run, [events[step.event] for step in explanation.steps])
+
+
+def _explain_with_app_state(
+    run: RunResult, witness: Witness, events: LazyEvents, finding: Finding | None = None
+) -> Explanation:
+    witness, events, initial_states = with_app_state(run, witness, events, states_at_start(run))
+    return explain_witness(witness, events, initial_states, finding)
+
+
+def _witness_and_events(run: RunResult, kind: str) -> tuple[Witness, LazyEvents]:
+    events = events_with_failed_step(run)
+    violation = next(result for name, result in failures(run) if name == kind)
+    witness = witness_of(run, kind, violation, events)
+    add_printable_parts(events, witness.details)
+    return replace(witness, ignored=ignored_messages(run, kind, events)), events
+
+
+def _explain_recorded(run: RunResult, kind: str, rerun: bool, try_faults: bool) -> Explanation:
+    witness, events = _witness_and_events(run, kind)
+    if rerun:
+        witness = _with_experiments(witness, run, try_faults)
+    if amnesia := describe_amnesia(run, witness):
+        witness = replace(witness, diagnoses=(*witness.diagnoses, amnesia))
+    if rerun:
+        run_variant = partial(_rerun, run, kind, trace=False)
+        if defaults := describe_changed_defaults(run, witness, run_variant):
+            witness = replace(witness, diagnoses=(*witness.diagnoses, defaults))
+    finding = None
+    if rerun and try_faults and events and subclasses_in(run):
+        finding = _quietly(run, kind, partial(find_departure, run, witness, events))
+    explanation = _explain_with_app_state(run, witness, events, finding)
+
+    repeat = None
+    # An exception's stack already names its line, and raising must not run the code again.
+    if rerun and run.error is None and not run.nondeterminism:
+        repeat = partial(_rerun, run, kind, run.scenario, trace=True)
+    explanation = _or_else(partial(with_locations, explanation, run, events, repeat), explanation)
+    needless = witness.trials.needless
+    explanation = _or_else(partial(with_causes, explanation, run, events, needless), explanation)
+    explanation = _or_else(partial(with_legend_of_bytes, explanation, run, events), explanation)
+    explanation = with_exception(explanation, run)
+    return with_threads(explanation, run)
+
+
+def _with_experiments(witness: Witness, run: RunResult, try_faults: bool) -> Witness:
+    """Rerun the seed to find the clock errors, order of starts and faults that it needs to fail."""
+    kind = witness.kind
+    if _needs_clock_errors(run, kind):
+        clocks = tuple(describe_clocks(run.scenario))
+        witness = replace(witness, clocks=clocks, notes=(*witness.notes, _NEEDS_CLOCKS))
+    # Pass a copy of the scenario. Given the original, `_rerun` would call `repeat_run`, which
+    # reuses what the check `recovers` found in this run.
+    repeat = partial(_rerun, run, kind, replace(run.scenario), trace=False)
+    if race := describe_start_race(run, kind, repeat):
+        witness = replace(witness, diagnoses=(race, *witness.diagnoses))
+        if run.error is not None:
+            run.error.is_start_race = True
+    if try_faults and kind != HUNG:
+        trials = try_without_faults(run, kind, witness.time_us, partial(_quietly, run, kind))
+        witness = replace(witness, trials=trials)
+    return witness
+
+
+def _verdict_only(run: RunResult, kind: str, violation: Violated) -> Explanation:
+    check = next(name for name, result in run.checks if result is violation)
+    return Explanation(
+        check=check,
+        kind=kind,
+        property=f"{check} holds",
+        happened=violation.why,
+        time_us=violation.counterexample.time_us,
+    )
+
+
+def _or_else(compute: Callable[[], Explanation], partial_result: Explanation) -> Explanation:
+    """Fall back on what is known. Runs hold arbitrary values, and a verdict must never be lost."""
+    try:
+        return compute()
+    except Exception as error:
+        why = f"This explanation is incomplete because of {error!r}; please report that"
+        warn_user(why, RuntimeWarning)
+        return with_diagnoses(partial_result, why)
+
+
+def explain_stored(
+    result: Mapping[str, Any], lines: Iterable[bytes], initial_states: Mapping[str, Any]
+) -> Explanation | None:
+    """Return the explanation in a ``result.json``, or compute one if it predates explanations.
+
+    ``lines`` are the lines of the run's trace, which are read only in the second case.
+    """
+    with suppress(KeyError, msgspec.ValidationError):
+        return Explanation.from_json(result["explanation"])
+    if result.get("verdict") != "violated":
+        return None
+    events = LazyEvents(lines)
+    witness = stored_witness(result, events)
+    return None if witness is None else explain_witness(witness, events, initial_states)
+
+
+def _recorded(run: RunResult, kind: str) -> RunResult | None:
+    """Return a recorded run with the same failure if possible, or None if it does not repeat."""
+    if run.cluster.recorder is not None:
+        return run
+    again = _rerun(run, kind, run.scenario, trace=True)
+    if again is None:
+        return run
+    return again if kind in dict(failures(again)) else None
+
+
+def _needs_clock_errors(run: RunResult, kind: str) -> bool:
+    if not run.scenario.clocks:
+        return False
+    exact = replace(run.scenario, clocks={})
+    failure = Failure(run, kind)
+    again = _rerun(
+        run, kind, exact, trace=False, plan=run.initial_plan, prepare=failure.limit_checks
+    )
+    return again is not None and failure.is_in(again) is False
+
+
+def _rerun(run: RunResult, kind: str, scenario: Scenario, **options: Any) -> RunResult | None:
+    """Run a scenario with the seed of ``run``, unless that is too costly or fails."""
+    if scenario is run.scenario:  # an exact repetition; callers pass a copy to avoid that
+        return _quietly(run, kind, partial(repeat_run, run, **options))
+    bare = with_deferral(replace(scenario, metrics=()), Deferral(is_rerun=True))
+    simulate = partial(run_scenario, bare, run.seed, raises=False, supposes=False, **options)
+    again = _quietly(run, kind, simulate)
+    if again is not None and has_unfinished_search(again) and kind not in dict(failures(again)):
+        return None
+    return again
+
+
+def _quietly(run: RunResult, kind: str, simulate: Callable[[], T]) -> T | None:
+    """Call a function that repeats ``run``. Return None if that is too costly, or if it fails.
+
+    What it prints is discarded. Logging stays enabled, because a program's log is part of its run.
+    """
+    affordable = kind != HUNG and run.cluster.delivered_count <= _MAX_RERUN_MESSAGES
+    if run.on != "simulator" or not affordable:
+        return None
+    try:
+        with (
+            warnings.catch_warnings(action="ignore"),
+            open(os.devnull, "w", encoding="utf-8", errors="replace") as nowhere,
+            redirect_stdout(STDOUT_TO_STDERR),
+            redirect_stderr(nowhere),
+            slow_run_notice.rerunning(),
+        ):
+            return simulate()
+    except (KeyboardInterrupt, TimeUp):
+        raise
+    except BaseException:
+        # Users' code may fail in any way when it runs again, even by `pytest.fail` or `sys.exit`.
+        return None
+
+
+def explain_witness(
+    witness: Witness,
+    events: LazyEvents,
+    initial_states: Mapping[str, Any],
+    finding: Finding | None = None,
+) -> Explanation:
+    """Select the steps that explain a witness. They have no locations yet."""
+    explanation = Explanation(
+        check=witness.check,
+        kind=witness.kind,
+        property=witness.property,
+        happened=witness.happened,
+        time_us=witness.time_us,
+        nodes=witness.nodes,
+        operations=witness.operations,
+        notes=(*witness.diagnoses, *witness.notes),
+        diagnoses=witness.diagnoses,
+        is_missed_deadline=witness.liveness,
+    )
+    if not events:
+        explanation = with_diagnoses(explanation, _NO_TRACE)
+        return _or_else(partial(with_timeline, explanation, witness, events, ()), explanation)
+    with_steps = partial(_with_steps, explanation, witness, events, initial_states, finding)
+    return _or_else(with_steps, explanation)
+
+
+def _with_steps(
+    explanation: Explanation,
+    witness: Witness,
+    events: LazyEvents,
+    initial_states: Mapping[str, Any],
+    finding: Finding | None,
+) -> Explanation:
+    initial_states = with_lasting_watched_logs(initial_states)
+    candidates = Candidates(witness, events, initial_states)
+    chain = Chain(candidates)
+    departure = None
+    if finding is not None:
+        with suppress(Exception):  # the bundled class may have made a value that has no text
+            departure = describe_departure(finding, witness, candidates.subject)
+    of_feature = []
+    if departure is not None and finding is not None and (feature := finding.feature):
+        candidates.feature_fields = feature.fields
+        of_feature = steps_of_feature(candidates, departure.event, feature.fields, feature.events)
+    chosen = select_steps(candidates, chain, departure.event if departure else None, of_feature)
+    changes, state = replay_steps(candidates, chosen, initial_states)
+    faults, blamed, unlisted_count = _describe_faults(candidates, chosen)
+    writer = StepWriter(candidates, chain, changes)
+    steps = without_repeated_drops(writer.step(event_id) for event_id in chosen)
+    steps = with_gists(steps, writer, candidates, chain, departure)
+
+    stopped_timers = () if departure else describe_stopped_timers(candidates, initial_states)
+    explanation = with_diagnoses(explanation, *stopped_timers, first=True)
+    details = []
+    changed = (change for event_id in chosen for change in changes[event_id])
+    if shortened := dict.fromkeys(change.shortened for change in changed if change.shortened):
+        names = join_first([*shortened], _MAX_SHORTENED)
+        details.append(
+            f"Only the last {MAX_ITEMS} items of {names} were recorded, not earlier ones"
+        )
+    if candidates.backlog:
+        explanation = with_diagnoses(explanation, candidates.backlog.note)
+    if note := _note_on_unlisted_faults(candidates, chosen, faults, unlisted_count):
+        if witness.trials.needless:  # it tells the reader that the story leaves faults out
+            explanation = with_diagnoses(explanation, note)
+        else:
+            details.append(note)
+    explanation = msgspec.structs.replace(
+        explanation,
+        happened=explanation.happened + _link_loss(candidates, chain),
+        steps=steps,
+        faults=tuple(faults),
+        state=offending_state(candidates, state),
+        notes=(*explanation.notes, *details),
+        needless_faults=len(witness.trials.needless),
+        departure=departure,
+    )
+    return _or_else(partial(with_timeline, explanation, witness, events, blamed), explanation)
+
+
+def _describe_faults(candidates: Candidates, chosen: list[int]) -> tuple[list[str], set[int], int]:
+    """Return the faults that matter, as text and by index, and count those whose part is unknown.
+
+    Where no rerun has decided it, a fault is taken to matter if it affected one of the steps.
+    """
+    events = candidates.events
+    faults = candidates.faults
+    trials = candidates.witness.trials
+    behind_steps = [candidates.fault_behind(events[event_id]) for event_id in chosen]
+    if candidates.backlog:
+        first_slow = candidates.backlog.first
+        sent_us = events[first_slow["cause"]]["t"]
+        behind_steps += faults.slowdowns(first_slow, sent_us)
+
+    # `fault["fault"]` is the index in the plan of the fault that an event begins.
+    described = [f"from the start {clock}" for clock in candidates.witness.clocks]
+    blamed = set()
+    unlisted_count = 0
+    step_times_us = {events[event_id]["t"] for event_id in chosen}
+    for fault in faults.began:
+        if fault["fault"] in trials.needless:
+            continue
+        if fault["fault"] in trials.needed or fault in behind_steps:
+            described.append(faults.describe(fault))
+            blamed.add(fault["fault"])
+        elif faults.end_of(fault) in step_times_us:
+            continue  # a step in which a node resumes or restarts shows its fault, without blame
+        elif not trials.is_complete and faults.has_found_target(fault):
+            unlisted_count += 1
+    # A fault that never began can be needed too, as by a user's check that reads the plan.
+    began = {fault["fault"] for fault in faults.began}
+    described += [text for index, text in sorted(trials.needed.items()) if index not in began]
+    return described, blamed, unlisted_count
+
+
+def _link_loss(candidates: Candidates, chain: Chain) -> str:
+    """Name the last message that a node missed because of a lossy link, since no fault shows it."""
+    if not chain.lost_on_link:
+        return ""
+    drop = candidates.facts(chain.lost_on_link[0])
+    message = drop.trigger or "a message"
+    return f", after the link lost {message} from {drop.event['src']} to {drop.node}"
+
+
+def _note_on_unlisted_faults(
+    candidates: Candidates, chosen: list[int], listed: list[str], unlisted_count: int
+) -> str:
+    """Say what is known about the faults that are not listed, or return "" if nothing is."""
+    if note := candidates.witness.trials.note:
+        return note
+    if unlisted_count:
+        verb = "does" if unlisted_count == 1 else "do"
+        return f"{pluralize(unlisted_count, 'earlier fault')} {verb} not appear in these steps"
+    if listed or candidates.faults.has_stopped_a_node:  # no fault event precedes a real kill
+        return ""
+    if any(map(candidates.faults.has_found_target, candidates.faults.began)):
+        return ""
+    shown = [candidates.events[event_id] for event_id in chosen]
+    if any(event["kind"] in WIRE or candidates.earlier_fates(event) for event in shown):
+        return ""
+    return "No injected fault preceded the violation"

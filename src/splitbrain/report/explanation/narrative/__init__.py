@@ -1,0 +1,1 @@
+"""Tells a failure as one story, in time order, as text or as a sequence diagram."""

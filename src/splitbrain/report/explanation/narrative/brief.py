@@ -1,0 +1,137 @@
+"""Prints the short form of an explanation: its story, what happened, and the cause."""
+
+from __future__ import annotations
+
+import textwrap
+from collections.abc import Iterator, Sequence
+
+from splitbrain._runtime.text import join_with_or, truncate
+from splitbrain.report.explanation.model import Departure, Explanation
+from splitbrain.report.explanation.narrative.story import story_of
+from splitbrain.report.number_format import format_timestamp
+from splitbrain.report.sanitize import one_line
+from splitbrain.report.table import WIDTH as WIDTH
+from splitbrain.report.table import coloured
+
+_MAX_FRAMES = 3
+_MAX_FAULTS = 6
+_MAX_CONTRASTS = 3
+_QUOTATION_ENDS = 3  # lines that a long quotation keeps at each end
+_SENTENCE_ENDS = 4  # and those that a long sentence keeps
+
+
+def wrapped(text: str, indent: str = "", hanging: str = "  ") -> list[str]:
+    """Wrap a sentence to the width of the short reports. A very long one loses its middle."""
+    return _wrap(text, indent, indent + hanging)
+
+
+def _wrap(text: str, first: str, rest: str) -> list[str]:
+    lines = textwrap.wrap(
+        one_line(text), WIDTH, initial_indent=first, subsequent_indent=rest, break_on_hyphens=False
+    )
+    return _without_middle(lines, _SENTENCE_ENDS, rest)
+
+
+def first_few(items: Sequence[str | list[str]], limit: int, noun: str) -> Iterator[str]:
+    """Yield the lines of the first ``limit`` items, and count the rest unless only one is left."""
+    shown = items[:limit] if len(items) > limit + 1 else items
+    for item in shown:
+        if isinstance(item, str):
+            yield item
+        else:
+            yield from item
+    if more := len(items) - len(shown):
+        yield f"  … and {more:,} more {noun} (see --verbose)"
+
+
+def _without_middle(lines: list[str], kept: int, indent: str) -> list[str]:
+    """Keep ``kept`` lines at each end."""
+    omitted = len(lines) - 2 * kept
+    if omitted < 2:
+        return lines
+    return [*lines[:kept], f"{indent}… {omitted:,} more lines", *lines[-kept:]]
+
+
+def counterexample_lines(heading: str, explanation: Explanation) -> Iterator[str]:
+    """Yield the property that was violated, after ``heading``, and the short form below it."""
+    yield from wrapped(f"{heading} violates: {explanation.property}")
+    yield from brief_lines(explanation, faults=True)
+
+
+def brief_lines(explanation: Explanation, faults: bool) -> Iterator[str]:
+    """Yield the lines of `Explanation.brief_lines`."""
+    yield from story_lines(explanation, faults=faults)
+    yield from wrapped(f"At {format_timestamp(explanation.time_us)}: {explanation.happened}", "  ")
+    yield from cause_lines(explanation)
+
+
+def story_lines(explanation: Explanation, *, faults: bool = True) -> Iterator[str]:
+    """Yield the timed rows of the story, of which the last is the violation.
+
+    An explanation that was stored without a timeline has its faults only as sentences. They come
+    first, unless ``faults`` is false.
+    """
+    if faults and not explanation.timeline:
+        listed = [wrapped(f"Fault: {fault}", "  ") for fault in explanation.faults]
+        yield from first_few(listed, _MAX_FAULTS, "faults")
+    rows = story_of(explanation)
+    # A range such as "1.200–3.400", or a single time if both ends look the same.
+    times = [
+        "–".join(dict.fromkeys(f"{us / 1e6:.3f}" for us in (row.from_us, row.to_us)))
+        for row in rows
+    ]
+    width = max(map(len, times))
+    for time, row in zip(times, rows, strict=True):
+        start = f"  {time:>{width}}s {row.mark} "
+        yield from _wrap(row.text, start, " " * (len(start) + 2))
+
+
+def violation_lines(explanation: Explanation) -> Iterator[str]:
+    """Yield the verdict: the check and what happened, and then what should have."""
+    label = "VIOLATED"
+    first, *rest = wrapped(f"{label}: {explanation.check}: {explanation.happened}", hanging="    ")
+    yield coloured("violated", label) + first[len(label) :]
+    yield from rest
+    yield from wrapped(f"expected: {explanation.property}", "  ")
+
+
+def cause_lines(explanation: Explanation) -> Iterator[str]:
+    """Yield what is known of the cause: the departure, the stack, diagnoses and output."""
+    if explanation.departure is not None:
+        yield from _departure_lines(explanation.departure)
+    for frame in explanation.frames[-_MAX_FRAMES:]:
+        yield from wrapped(f"in {frame.function} ({frame})", "  ")
+    diagnoses = explanation.notes if explanation.diagnoses is None else explanation.diagnoses
+    for note in diagnoses:
+        title, *quoted = note.split("\n")
+        yield from wrapped(title, "  ")
+        # Keep both ends: the start matters most in a list of threads, and the end in output.
+        for line in _without_middle(quoted, _QUOTATION_ENDS, "  "):
+            yield from _wrap(line, "  ", "      ")
+
+
+def _departure_lines(departure: Departure) -> Iterator[str]:
+    yield from _wrap(f"{departure.title} ({departure.location})", "* ", "    ")
+    if departure.statement:
+        yield from wrapped(departure.statement, "    ")
+    other = f"{truncate(departure.parent_class, WIDTH // 3) or 'bundled'}:"
+    width = max(len(other), len("yours:"))
+    room = WIDTH - width - len("   ")
+    did = _first_parts(departure.did, room)
+    would = _first_parts(departure.bundled_would, room)
+    if did == would:  # they differ only in what was left out
+        did = "; ".join(departure.did)
+        would = "; ".join(departure.bundled_would)
+    yield from wrapped(f"{'yours:':<{width}} {did}", "  ")
+    yield from wrapped(f"{other:<{width}} {would}", "  ")
+    if departure.feature:
+        suspects = join_with_or(departure.feature)
+        yield from wrapped(f"This step may be right. The bug may be in {suspects}", "  ")
+
+
+def _first_parts(parts: Sequence[str], room: int) -> str:
+    """Join as many of the first parts as fit. The first one is always whole."""
+    shown = list(parts[:_MAX_CONTRASTS])
+    while len(shown) > 1 and len("; ".join([*shown, "…"])) > room:
+        shown.pop()
+    return "; ".join(shown if len(shown) == len(parts) else [*shown, "…"])

@@ -1,0 +1,176 @@
+"""Puts a departure into words: for each of the two classes, what only that one does."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+from functools import partial
+from typing import Any
+
+from splitbrain._runtime.text import join_nodes
+from splitbrain.protocols.canonical import to_json_data
+from splitbrain.protocols.spec import spec_of
+from splitbrain.protocols.step import CancelTimer, Effect, Observe, Reply, Send, SetTimer
+from splitbrain.report.explanation.events.facts import payload, root_field, type_name
+from splitbrain.report.explanation.field_values.changes import Change, describe_change, differences
+from splitbrain.report.explanation.field_values.values import (
+    ABSENT,
+    Phrase,
+    Subject,
+    format_payload,
+)
+from splitbrain.report.explanation.model import Departure, Location
+from splitbrain.report.explanation.reruns.departures.search import Finding
+from splitbrain.report.explanation.reruns.departures.shadow import Behaviour, read_fields, value_of
+from splitbrain.report.explanation.violation.witness import Witness
+from splitbrain.report.number_format import duration
+from splitbrain.scenarios.process.class_under_test import under_test
+
+_VALUE_WIDTHS = (48, 160)
+_MAX_CHANGES_PER_FIELD = 2
+_MAX_PARTS = 8
+_VERBS = {Send: "send", Reply: "return", Observe: "emit", SetTimer: "set", CancelTimer: "cancel"}
+
+
+def describe_departure(finding: Finding, witness: Witness, subject: Subject) -> Departure:
+    """Return a departure as a part of an explanation."""
+    step = finding.step
+    subclass = step.subclass
+    for width in _VALUE_WIDTHS:  # two long values may differ only in what is cut off
+        writer = _Writer(finding, witness, subject, width)
+        did = writer.contrast(step.own, finding.expected)
+        would = writer.contrast(finding.expected, step.own, subclass.own_events)
+        if did != would:
+            break
+    else:
+        would = ("the same, but with other values",)
+    bundled = under_test(subclass.cls).base
+    return Departure(
+        event=step.event_id,
+        time_us=step.position.time_us,
+        node=step.node,
+        method=finding.override.name,
+        location=Location(*finding.statement.line),
+        statement=finding.statement.text,
+        did=did,
+        bundled_class="" if bundled is None else bundled.__name__,
+        bundled_would=would,
+        is_cause=finding.is_cause,
+        is_persistent=finding.is_persistent,
+        parent_class="" if subclass.is_base_bundled else subclass.base.__name__,
+        feature=() if finding.feature is None else finding.feature.methods,
+    )
+
+
+class _Writer:
+    def __init__(self, finding: Finding, witness: Witness, subject: Subject, width: int) -> None:
+        self._width = width
+        bundled = finding.step.subclass.base
+        self._before = read_fields(finding.step.before, bundled)
+        self._important = (*witness.fields, *spec_of(bundled).durable)
+        self._sets = witness.sets
+        self._subject = subject
+
+    def contrast(
+        self, one: Behaviour, other: Behaviour, unknown: Collection[type] = ()
+    ) -> tuple[str, ...]:
+        """Say what only ``one`` does. Bookkeeping fields and timers come last.
+
+        ``unknown`` has the classes of the messages and timers that its class does not have.
+        """
+        names = one.differing_fields(other)
+        important = [name for name in names if root_field(name) in self._important]
+        important.sort(key=lambda name: self._important.index(root_field(name)))
+        extra, missing = (
+            [effect for effect in effects if type(value_of(effect)) not in unknown]
+            for effects in (one.extra_effects(other), other.extra_effects(one))
+        )
+        timers = [item for item in extra if isinstance(item, SetTimer | CancelTimer)]
+        outputs = [item for item in extra if not isinstance(item, SetTimer | CancelTimer)]
+        # A counter or a flag says more at a glance than a table does.
+        minor = [name for name in names if name not in important]
+        minor.sort(key=lambda name: not isinstance(self._before[name], int))
+        parts = [
+            *(text for name in important for text in self._changes(name, one, other)),
+            *self._effects(outputs, missing),
+            *(text for name in minor for text in self._changes(name, one, other)),
+            *self._effects(timers, missing),
+        ]
+        if not parts:
+            parts = [
+                *self._omissions(missing),
+                *(self._kept(name, one, other) for name in important + minor),
+            ]
+        if len(parts) > _MAX_PARTS:
+            parts[_MAX_PARTS:] = ["…"]
+        return tuple(parts) or ("does none of this",)
+
+    def _changes(self, name: str, one: Behaviour, other: Behaviour) -> list[str]:
+        """Describe the changes of a field that only ``one`` makes."""
+        text = partial(Phrase.of, width=self._width, subject=self._subject)
+        shown = self._own_changes(name, one, other)[:_MAX_CHANGES_PER_FIELD]
+        return [
+            f"removes {change.name}"
+            if change.is_removal and not change.part and change.key is not None
+            else describe_change(change, text, is_aside=True).full
+            for change in shown
+        ]
+
+    def _own_changes(self, name: str, one: Behaviour, other: Behaviour) -> list[Change]:
+        shared = self._differences(name, other)
+        changes = [change for change in self._differences(name, one) if change not in shared]
+        if any(change.part == "keys" for change in shared):  # the entries show the difference
+            return [change for change in changes if change.part != "keys"]
+        return changes
+
+    def _differences(self, name: str, after: Behaviour) -> list[Change]:
+        old = to_json_data(self._before[name])
+        new = to_json_data(after.fields[name])
+        return list(differences((name, None), name, old, new, self._sets))
+
+    def _kept(self, name: str, one: Behaviour, other: Behaviour) -> str:
+        """Say what ``one`` leaves as it is in a field, and ``other`` changes."""
+        change = next(iter(self._own_changes(name, other, one)), None)
+        if change is None or change.part:
+            return f"does not change {name} in that way"
+        if change.old is ABSENT:
+            return f"adds no {change.name}"
+        return f"keeps {change.name}={self._format(change.old)}"
+
+    def _effects(self, effects: Sequence[Effect], others: list[Effect]) -> Iterator[str]:
+        receivers: dict[str, list[str]] = {}
+        for effect in effects:
+            text = f"{_VERBS[type(effect)]}s {self._format_value(effect, others)}"
+            if isinstance(effect, SetTimer):
+                delays_us = effect.after if isinstance(effect.after, tuple) else (effect.after,)
+                text += f" for {' to '.join(map(duration, delays_us))}"
+            receivers.setdefault(text, [])
+            if isinstance(effect, Send):
+                receivers[text].append(effect.dst)
+        for text, nodes in receivers.items():
+            yield f"{text} to {join_nodes(list(dict.fromkeys(nodes)))}" if nodes else text
+
+    def _omissions(self, effects: list[Effect]) -> Iterator[str]:
+        omitted = (f"{_VERBS[type(one)]} {self._name(one)}" for one in effects)
+        return (f"does not {text}" for text in dict.fromkeys(omitted))
+
+    def _name(self, effect: Effect) -> str:
+        if isinstance(effect, Reply):
+            return effect.outcome.kind
+        value = to_json_data(value_of(effect))
+        return type_name(payload(value)) or self._format(value)
+
+    def _format_value(self, effect: Effect, others: list[Effect]) -> str:
+        """Format an effect's value. Next to another of its class, the differing fields go first."""
+        if isinstance(effect, Reply):
+            return f"{effect.outcome.kind} {self._format(to_json_data(effect.outcome.value))}"
+        value = to_json_data(value_of(effect))
+        alike = (one for one in others if type(value_of(one)) is type(value_of(effect)))
+        other = next((to_json_data(value_of(one)) for one in alike), value)
+        text = self._format(value)
+        if type_name(value) and other != value and len(text) > self._width:
+            differing = {key: part for key, part in value.items() if part != other.get(key)}
+            return self._format({"$": value["$"], **differing}).removesuffix(")") + ", …)"
+        return text
+
+    def _format(self, value: Any) -> str:
+        return format_payload(value, self._width, self._subject)

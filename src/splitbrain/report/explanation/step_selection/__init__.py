@@ -1,0 +1,1 @@
+"""Selects the steps of a trace that led to a violation."""

@@ -1,0 +1,1 @@
+"""What a check knows about its violation: the property, the witness and its operations."""

@@ -1,0 +1,1 @@
+"""Puts a selected step and its effects into words."""

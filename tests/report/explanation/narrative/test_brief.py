@@ -1,0 +1,155 @@
+"""The short form of an explanation."""
+
+import json
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace
+
+import splitbrain as sb
+from splitbrain.report.explanation.events.facts import kind_of_event
+from splitbrain.report.explanation.explainer import explain
+from splitbrain.report.explanation.field_values.values import Phrase
+from splitbrain.report.explanation.model import Effect, Explanation, Location, Step
+from splitbrain.sim.trace.validate import STEPS
+
+pytestmark = pytest.mark.moderate
+
+
+def vote(number, sender, yes=True, node="n1", **more):
+    label = f"Vote(tx=[n1, 1], yes={yes})"
+    action = f"receives {label} from {sender}"
+    return Step(
+        event=number,
+        time_us=1000 * number,
+        kind="message",
+        nodes=(node,),
+        action=action,
+        label=label,
+        sender=sender,
+        action_parts=("receives ", " from ", ""),
+        short_labels=("Vote", f"Vote(yes={yes})"),
+        **more,
+    )
+
+
+def brief(*steps, **more):
+    found = Explanation(check="c", kind="c", property="p", happened="h", time_us=9000, steps=steps)
+    return [*replace(found, **more).brief_lines()]
+
+
+def test_equal_messages_are_merged_but_a_different_one_is_not():
+    both, other, *_ = brief(vote(1, "n2"), vote(2, "n3"), vote(3, "n4", yes=False))
+    assert "yes=True) from n2, n3" in both
+    assert "yes=False) from n4" in other
+
+
+def test_senders_are_merged_whatever_their_names_are():
+    both, *_ = brief(vote(1, "from"), vote(2, "o"))
+    assert both.endswith("yes=True) from from, o")
+
+
+def test_nodes_are_merged_only_if_they_did_the_same():
+    did = [{"effects": (f"emits Decided(commit={commit})",)} for commit in (True, True, False)]
+    both, other, *_ = brief(*(vote(n, "n1", node=f"n{n + 2}", **did[n]) for n in range(3)))
+    assert "(also n3)" in both
+    assert "commit=False" in other
+
+
+def test_a_step_that_was_stored_without_a_gist_shows_its_effects_without_collections():
+    full = f"sends Decide(log=[{'entry, ' * 20}], commit=True) to n2"
+    forms = "sends Decide", "sends Decide to n2", "sends Decide(commit=True) to n2", full
+    long = vote(1, "n2", effects=(full,), short_effects=(Effect("sends", forms),))
+    assert brief(long)[0].endswith("Vote(yes=True) from n2; sends Decide(commit=True) to n2")
+
+
+def test_long_or_unprintable_text_stays_within_a_line():
+    text = 'Odd(a=[("\x1b[2J\n' + "x" * 300
+    where = Location(f"{text}.py", 7, "handle")
+    step = replace(vote(9, "n2", node=text), action=text, label=text, effects=(text,))
+    notes = (text, "Last output:" + f"\n  {text}" * 9)
+    lines = brief(replace(step, location=where), happened=text, frames=(where,), notes=notes)
+    assert all(len(line) <= 100 and line.isprintable() for line in lines)
+
+
+def test_stored_explanations_have_a_short_form():
+    paths = sorted((Path(__file__).parents[3] / "compat").glob("*/stored/runs/*/result.json"))
+    stored = [one for path in paths if (one := json.loads(path.read_bytes()).get("explanation"))]
+    assert stored
+    for found in map(Explanation.from_json, stored):
+        lines = [*found.brief_lines()]
+        text = " ".join(" ".join(lines).split())
+        assert " ".join(found.happened.split()[:5]) in text
+        assert all(fault in text for fault in found.faults[:6])
+        assert all(f"{op.client}: {op.request[:20]}" in text for op in found.operations)
+        assert all(f"{step.time_us / 1e6:.3f}" in text for step in found.steps[-1:])
+        assert max(map(len, lines)) <= 100
+
+
+def test_shorter_forms_come_from_the_value_whatever_its_strings_contain():
+    value = {"$": "Put", "key": "a(b=[", "at": {"$": "Now"}, "log": [{"$": "Entry", "term": 1}]}
+    bare, flat, full = Phrase.of(value, 84, {})
+    assert bare == "Put"
+    assert "a(b=[" in flat and "at=Now" in flat and "log" not in flat
+    assert "log=[Entry(term=1)]" in full
+
+
+@pytest.mark.parametrize(
+    ("scenario", "changes"),
+    [
+        ("demo-two-phase-commit", {"checks": [{"atomic-commit": {"bound": "1ms"}}]}),
+        (
+            "demo-heartbeat",
+            {
+                "checks": [{"eventual-strong-accuracy": {"bound": "100ms"}}],
+                "faults": [{"at": "1s", "for": "4s", "partition": [["n4"]]}],
+                "duration": "6s",
+            },
+        ),
+    ],
+)
+def test_a_liveness_explanation_prefers_the_steps_of_the_nodes_that_the_violation_names(
+    scenario, changes
+):
+    run = sb.run(scenario, **changes)
+    found = explain(run)
+    events = [one for one in run.cluster.recorder.events() if one["t"] <= found.time_us]
+    timers = [step for step in found.steps if step.kind == "timer"]
+    assert any(step.nodes[0] in found.nodes for step in found.steps if step.kind in STEPS)
+    for step in (one for one in timers if one.nodes[0] not in found.nodes):
+        kind = kind_of_event(events[step.event], ())
+        assert all(kind_of_event(one, ()) != kind for one in events if one["node"] in found.nodes)
+
+
+def in_file(file, line=7):
+    return {"location": Location(f"package/{file}", line)}
+
+
+def test_a_long_step_is_wrapped_and_not_cut():
+    effects = tuple(f"emits Suspect(peer=n{peer}, reason={'silent ' * peer})" for peer in range(9))
+    lines = brief(vote(9, "n2", effects=effects, witness=True))
+    assert max(map(len, lines)) <= 100
+    text = " ".join(" ".join(lines).split())
+    assert all(effect in text for effect in effects)
+
+
+def test_a_long_line_of_output_is_wrapped_and_not_cut():
+    error = f"n1 stderr: cannot open the log {'after several attempts ' * 6}because it is locked"
+    lines = brief(notes=(f"Last output:\n  {error}",))
+    assert error in " ".join(" ".join(lines).split())
+
+
+def test_a_step_names_its_line_of_code():
+    lines = brief(
+        vote(1, "n2", **in_file("log.py")), vote(2, "n2", yes=False, **in_file("node.py"))
+    )
+    assert [line.split()[-1] for line in lines[:2]] == ["[log.py:7]", "[node.py:7]"]
+
+
+def test_a_removal_is_a_kind_of_step_only_in_a_field_that_the_check_reads():
+    def kind(deleted, checked):
+        delta = {"held": {"~set": {"k2": {"=": 1}}, "~del": deleted}}
+        return kind_of_event({"kind": "timer", "delta": delta}, (), checked)
+
+    assert kind(["k1"], ("held",)) != kind([], ("held",))
+    assert kind(["k1"], ("term",)) == kind([], ("term",))
