@@ -36,7 +36,7 @@ PARALLEL := -n auto --dist worksteal --ignore=tests/lint $(EXTERNAL:%=--ignore=%
 # thousands of runs, so they get a pytest session that has not imported all the other tests.
 PROGRAMS := tests/sim/programs
 # The simulation of Python programs patches the interpreter's internals, which differ between versions.
-PYTHON_PROGRAM_TESTS := $(PROGRAMS) tests/classic_bugs tests/scenarios/test_runtime_choice.py \
+PYTHON_PROGRAM_TESTS := $(PROGRAMS) tests/classic_bugs tests/scenarios/reruns/test_runtime_choice.py \
   tests/report/explanation/step_selection/test_absences.py tests/report/explanation/reruns/test_app_state.py \
   tests/report/explanation/diagnoses/test_threads.py
 APART := -n 2 --dist loadfile $(EXTERNAL)

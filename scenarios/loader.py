@@ -36,8 +36,7 @@ from splitbrain.scenarios.checks.declared_checks import (
     kinds_after,
     with_declared_checks,
 )
-from splitbrain.scenarios.class_scenarios import names_class, scenario_of_class
-from splitbrain.scenarios.completion.unbounded_checks import is_short
+from splitbrain.scenarios.checks_auto.unbounded_checks import is_short
 from splitbrain.scenarios.model import AUTO, Original, Scenario, SearchOrigin
 from splitbrain.scenarios.process.core_protocols import (
     CORE_PROTOCOLS,
@@ -77,6 +76,7 @@ from splitbrain.scenarios.searches.class_fitting import (
     is_auto_from_scratch,
     portable_file_for,
 )
+from splitbrain.scenarios.searches.class_scenarios import names_class, scenario_of_class
 from splitbrain.scenarios.searches.files import PORTABLE, file_in_release
 from splitbrain.scenarios.searches.own_checks import with_overrides_recorded
 from splitbrain.scenarios.searches.table import (
@@ -500,7 +500,9 @@ def from_value(raw: object, source: Path | None = None, lines: Positions | None 
     if scenario.kinds.has_asyncio:
         pin_hash_seed()
     if scenario.nemesis == AUTO or _may_draw_nemesis(scenario):
-        from splitbrain.scenarios.auto.generator import AutoNemesis  # it imports the simulator
+        from splitbrain.scenarios.nemesis_auto.generator import (
+            AutoNemesis,  # it imports the simulator
+        )
 
         return replace(scenario, draw=AutoNemesis(scenario))
     return scenario
@@ -529,7 +531,7 @@ def _complete(data: dict[str, Any], source: Path | None) -> Scenario:
         from splitbrain.scenarios.searches.auto_files import read_auto  # it simulates
 
         return read_auto(data, source)
-    from splitbrain.scenarios.completion.short_scenarios import read_short
+    from splitbrain.scenarios.checks_auto.short_scenarios import read_short
 
     return read_short(data, source)
 

@@ -100,7 +100,7 @@ class DerivedCheck(NamedTuple):
 @completes_old_pickles()
 @dataclass(frozen=True, slots=True)
 class Completion:
-    """What the loader added to a short scenario; see :mod:`splitbrain.scenarios.completion`.
+    """What the loader added to a short scenario; see :mod:`splitbrain.scenarios.checks_auto`.
 
     Attributes:
         written: The scenario's data before that.

@@ -74,7 +74,7 @@ class Idle(AsyncioProcess):
 
 
 def test_only_programs_warn_on_a_later_python(monkeypatch) -> None:
-    monkeypatch.setattr("splitbrain.scenarios.startup.LAST_TESTED_PYTHON", (3, 10))
+    monkeypatch.setattr("splitbrain.scenarios.programs.startup.LAST_TESTED_PYTHON", (3, 10))
     assert not sb.run({"protocol": "heartbeat", "nodes": 2, "duration": "1s"}).cluster.warnings
     with pytest.warns(UserWarning, match="only up to Python 3.10"):
         sb.run({"protocol": Idle, "nodes": 2, "duration": "1s"})

@@ -6,9 +6,9 @@ from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 
 from benchmarks.changes import all_cases
-from splitbrain.scenarios.class_scenarios import scenario_of_class
 from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
 from splitbrain.scenarios.process.seeded_bugs import seeded_bugs_for
+from splitbrain.scenarios.searches.class_scenarios import scenario_of_class
 
 
 class Search(NamedTuple):

@@ -11,8 +11,8 @@ from splitbrain._runtime.parameters import written_name
 from splitbrain.protocols.derived_defaults import is_default
 from splitbrain.protocols.detectors.catalogue import KINDS
 from splitbrain.protocols.detectors.timeouts import FixedTimeout
-from splitbrain.scenarios.completion.conditions import conditions_of
-from splitbrain.scenarios.completion.guarantees import Guarantee, guarantees_of
+from splitbrain.scenarios.checks_auto.conditions import conditions_of
+from splitbrain.scenarios.checks_auto.guarantees import Guarantee, guarantees_of
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.class_defaults import ClassDefault
 from splitbrain.scenarios.process.detectors import parse_detectors

@@ -24,7 +24,7 @@ class Profile:
     Attributes:
         registered: The name of the bundled protocol.
         guarantees: The function that derives its guarantees, as ``module:function`` within
-            :mod:`splitbrain.scenarios.completion`. It takes the scenario, one node's process and
+            :mod:`splitbrain.scenarios.checks_auto`. It takes the scenario, one node's process and
             the scenario's `Conditions`.
         checks_with_bounds: The checks that require a bound, and get one from that function.
         activity_key: The section of a scenario that gives it something to do, if it needs one.

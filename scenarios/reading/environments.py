@@ -10,11 +10,11 @@ combinations arise that nobody thought of. A search asks for them with one entry
 
 The list has the paths of the settings that no environment may change. Every override adds its path,
 so each dimension gives way to the user. This module only chooses;
-:mod:`splitbrain.scenarios.auto.environments` turns the choice into clients and faults, within the
-protocol's assumptions.
+:mod:`splitbrain.scenarios.nemesis_auto.environments` turns the choice into clients and faults,
+within the protocol's assumptions.
 
 A *storm* is an environment of its own, for safety bugs that need a few messages in one order; see
-:mod:`splitbrain.scenarios.auto.environments.storms`.
+:mod:`splitbrain.scenarios.nemesis_auto.environments.storms`.
 """
 
 from __future__ import annotations

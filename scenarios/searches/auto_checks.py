@@ -1,6 +1,6 @@
 """Adapts the checks of a family's search to the faults that a file lists.
 
-The rules are those of a bundled protocol, in `splitbrain.scenarios.completion.exclusions`. But we
+The rules are those of a bundled protocol, in `splitbrain.scenarios.checks_auto.exclusions`. But we
 cannot derive a bound for a class written from scratch, so a check keeps the search's generous one.
 """
 
@@ -10,17 +10,17 @@ from collections.abc import Container
 from dataclasses import replace
 from typing import Any
 
-from splitbrain.scenarios.auto.needs import Needs
 from splitbrain.scenarios.checks.parse import parse_checks
-from splitbrain.scenarios.completion.conditions import Conditions, conditions_of, planned_end_us
-from splitbrain.scenarios.completion.detector_guarantees import longest_outage_us
-from splitbrain.scenarios.completion.exclusions import (
+from splitbrain.scenarios.checks_auto.conditions import Conditions, conditions_of, planned_end_us
+from splitbrain.scenarios.checks_auto.detector_guarantees import longest_outage_us
+from splitbrain.scenarios.checks_auto.exclusions import (
     can_be_seen,
     why_ruled_out,
     with_offer_to_list,
 )
-from splitbrain.scenarios.completion.reasons import Reason, as_detail
+from splitbrain.scenarios.checks_auto.reasons import Reason, as_detail
 from splitbrain.scenarios.model import UNKNOWN_BOUND, Omission, Scenario, split_entry
+from splitbrain.scenarios.nemesis_auto.needs import Needs
 from splitbrain.scenarios.reading.setting_paths import Raw
 from splitbrain.scenarios.releases import CURRENT
 from splitbrain.scenarios.runs.fault_entries import name_fault

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from splitbrain.scenarios.checks.check_hints import CheckHints
 from splitbrain.scenarios.checks.declared_checks import merged_checks
-from splitbrain.scenarios.completion.reasons import Reason, remark_of
+from splitbrain.scenarios.checks_auto.reasons import Reason, remark_of
 from splitbrain.scenarios.model import AUTO, ENDS_EARLY, Completion, Omission, Scenario, split_entry
 from splitbrain.scenarios.process.node_kinds import parse_kinds
 from splitbrain.scenarios.reading.drawn_configurations import read_with_draw

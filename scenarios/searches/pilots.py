@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from typing import Any
 
 from splitbrain.protocols.values import MS, SECOND
-from splitbrain.scenarios.auto.generator import auto_settings
 from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.nemesis_auto.generator import auto_settings
 from splitbrain.scenarios.reading.drawn_configurations import read_with_draw, validating_values_late
 from splitbrain.scenarios.reading.overrides import with_overrides
 from splitbrain.scenarios.reading.setting_paths import Raw, full_path

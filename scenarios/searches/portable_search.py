@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from typing import Any
 
 from splitbrain.protocols.contract import declaration_of
-from splitbrain.scenarios.auto.fault_model import fault_model
 from splitbrain.scenarios.checks.declared_checks import with_declared_checks
+from splitbrain.scenarios.nemesis_auto.fault_model import fault_model
 from splitbrain.scenarios.process.node_kinds import Kinds, parse_kinds
 from splitbrain.scenarios.reading.draw_syntax import LASTING_FAULTS
 from splitbrain.scenarios.reading.overrides import with_overrides

@@ -14,9 +14,9 @@ from typing import Any, NamedTuple
 
 from splitbrain.protocols.machines import MACHINES
 from splitbrain.protocols.values import SECOND
-from splitbrain.scenarios.auto.pilot import round_coarsely
 from splitbrain.scenarios.checks.failed_operations import has_succeeded, is_refused
 from splitbrain.scenarios.model import split_entry
+from splitbrain.scenarios.nemesis_auto.pilot import round_coarsely
 from splitbrain.scenarios.process.machines import supports
 from splitbrain.scenarios.process.node_kinds import parse_kinds
 from splitbrain.scenarios.reading.draw_syntax import LASTING_FAULTS

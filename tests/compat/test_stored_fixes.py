@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from splitbrain._api.fix_verification import fix_trial
-from splitbrain.scenarios.completion import short_scenarios
+from splitbrain.scenarios.checks_auto import short_scenarios
 from splitbrain.scenarios.process.class_loading import clear_class_cache
 from splitbrain.scenarios.runs.code_digest import code_digest
 from tests.compat.support import HERE, RELEASE_0_9, RELEASE_1_0, cli, cli_json, read_json

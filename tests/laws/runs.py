@@ -10,10 +10,10 @@ import msgspec
 
 from splitbrain.scenarios.checks.deadlines import stable_from
 from splitbrain.scenarios.checks.recovers import healed_at
-from splitbrain.scenarios.ignored_settings import ignored_settings
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.runner import run_scenario
+from splitbrain.scenarios.setup_advice.ignored_settings import ignored_settings
 
 BUSY_NODE = "n2"
 DEAD_NODE = "n4"

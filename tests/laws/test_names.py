@@ -7,7 +7,7 @@ import pytest
 import yaml
 
 import splitbrain as sb
-from splitbrain.scenarios.auto.generator import auto_settings
+from splitbrain.scenarios.nemesis_auto.generator import auto_settings
 from tests.laws.renamed_stores import RAFT, RAFT_BUGS, SCRATCH, write_store
 
 NAMINGS = {

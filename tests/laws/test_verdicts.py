@@ -5,9 +5,9 @@ from itertools import product
 import pytest
 
 from splitbrain.scenarios.checks.deadlines import stable_from
-from splitbrain.scenarios.ignored_settings import ignored_settings
 from splitbrain.scenarios.loader import parse_scenario_plan
 from splitbrain.scenarios.runner import run_scenario
+from splitbrain.scenarios.setup_advice.ignored_settings import ignored_settings
 from splitbrain.sim.faults.plan import serialize_plan
 from splitbrain.sim.faults.syntax import FAULT_SYNTAX
 from tests.laws.entries import (

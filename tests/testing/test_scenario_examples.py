@@ -10,8 +10,8 @@ from hypothesis import strategies as st
 
 import splitbrain as sb
 from splitbrain.protocols.seeded_bugs.commit import AbortsInDoubt
-from splitbrain.scenarios.auto.small_clusters import for_test
 from splitbrain.scenarios.loader import find
+from splitbrain.scenarios.nemesis_auto.small_clusters import for_test
 from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
 from splitbrain.sim.validation import FieldError
 from splitbrain.testing import check, fault_plans, networks, run, scenarios, workloads

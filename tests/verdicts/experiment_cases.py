@@ -147,7 +147,7 @@ LATE_SUSPICION = {
 
 
 EARLY_END_OF_GRANT = {
-    "protocol": "tests.scenarios.auto.storm_classes:ClaimsNoTiming",
+    "protocol": "tests.scenarios.nemesis_auto.storm_classes:ClaimsNoTiming",
     "nodes": 3,
     "link": {"latency": "1ms"},
     "workload": [
@@ -155,7 +155,7 @@ EARLY_END_OF_GRANT = {
         {"at": "130ms", "node": "n3", "invoke": "Acquire"},
     ],
     "faults": [{"at": "120ms", "fire": "n1", "type": "GrantOver", "optional": True}],
-    "checks": [{"always": {"that": "tests.scenarios.auto.storm_classes:one_holder"}}],
+    "checks": [{"always": {"that": "tests.scenarios.nemesis_auto.storm_classes:one_holder"}}],
     "time_scale": "150ms",
     "duration": "1s",
 }

@@ -7,11 +7,11 @@ import pytest
 
 import splitbrain as sb
 from splitbrain.protocols.contract import kind_of
-from splitbrain.scenarios.advice import advice_for
 from splitbrain.scenarios.checks.activity_advice import with_activity_advice
 from splitbrain.scenarios.checks.failed_operations import has_succeeded
 from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
 from splitbrain.scenarios.reading.yaml import read_yaml
+from splitbrain.scenarios.setup_advice.advice import advice_for
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation
 from splitbrain.sim.units import parse_duration

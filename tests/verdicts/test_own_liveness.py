@@ -4,8 +4,8 @@ import pytest
 
 import splitbrain as sb
 from splitbrain.report.campaign import not_tried_lines
-from splitbrain.scenarios.auto.generator import auto_settings
 from splitbrain.scenarios.checks.own_liveness import NO_PERMANENT_CRASH
+from splitbrain.scenarios.nemesis_auto.generator import auto_settings
 from tests.testing.pytest_process import run_pytest
 
 pytestmark = pytest.mark.moderate

@@ -31,9 +31,9 @@ from splitbrain.scenarios.checks.violation_kinds import SeedsByKind, current_kin
 from splitbrain.scenarios.loader import ScenarioLike, lasting_name
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.yaml import yaml_text
+from splitbrain.scenarios.reruns.runtime_choice import choose_runtimes
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.run_directory import SCENARIO
-from splitbrain.scenarios.runtime_choice import choose_runtimes
 from splitbrain.search.campaign.campaign import FAILING_VERDICTS, Campaign, Stop
 from splitbrain.search.campaign.campaign_directory import Folder
 from splitbrain.search.campaign.fix_confidence import KnownFailure, known_failure

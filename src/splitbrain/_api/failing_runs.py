@@ -22,11 +22,11 @@ from splitbrain.scenarios.loader import ScenarioLike, from_value, parse_scenario
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.command_executables import warn_of_changed_executables
 from splitbrain.scenarios.releases import as_stored_by, release_overrides
+from splitbrain.scenarios.reruns.runtime_choice import with_chosen_runtimes
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.code_trust import importing_for
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.run_directory import RESULT, SCENARIO, read_result, read_run
-from splitbrain.scenarios.runtime_choice import with_chosen_runtimes
 from splitbrain.sim.faults.plan import Plan
 
 

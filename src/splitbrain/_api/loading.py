@@ -10,14 +10,6 @@ from typing import Any
 
 from splitbrain._api.errors import ArgumentError
 from splitbrain._api.importable_names import drop_stale_code, reference, remember, with_references
-from splitbrain.scenarios.class_scenarios import (
-    EXPECTED,
-    alternative_for,
-    fuzzing_scenario_of,
-    is_from_scratch,
-    scenario_of_class,
-    search_of_kinds,
-)
 from splitbrain.scenarios.loader import (
     FOLDERS,
     ScenarioError,
@@ -30,6 +22,14 @@ from splitbrain.scenarios.loader import (
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.errors import Problem
 from splitbrain.scenarios.reading.overrides import format_assignment
+from splitbrain.scenarios.searches.class_scenarios import (
+    EXPECTED,
+    alternative_for,
+    fuzzing_scenario_of,
+    is_from_scratch,
+    scenario_of_class,
+    search_of_kinds,
+)
 from splitbrain.sim.programs.command.keys import remembering_trust
 from splitbrain.sim.validation import FieldError
 

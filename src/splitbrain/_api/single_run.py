@@ -17,6 +17,7 @@ from splitbrain._user_warnings import warn_user
 from splitbrain.scenarios import runner
 from splitbrain.scenarios.checks.client_queues import warn_of_client_queues
 from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.reruns.runtime_choice import run_with_chosen_runtimes
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.run_directory import (
     check_writable,
@@ -24,8 +25,7 @@ from splitbrain.scenarios.runs.run_directory import (
     ensure_runs_folder,
     runs_folder,
 )
-from splitbrain.scenarios.runtime_choice import run_with_chosen_runtimes
-from splitbrain.scenarios.setup_warnings import setup_remarks
+from splitbrain.scenarios.setup_advice.setup_warnings import setup_remarks
 from splitbrain.scenarios.timing_warnings import timing_warnings
 from splitbrain.scenarios.verdict import name_stranded
 from splitbrain.sim.cluster import Cluster

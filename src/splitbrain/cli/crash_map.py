@@ -91,7 +91,7 @@ def command(
     """
     from splitbrain.cli.run_plots import check_plot_path
     from splitbrain.scenarios.loader import load_scenario
-    from splitbrain.scenarios.runtime_choice import with_chosen_runtimes
+    from splitbrain.scenarios.reruns.runtime_choice import with_chosen_runtimes
     from splitbrain.search.crash_map import CrashMapError, crash_map
     from splitbrain.views.plots.crash_map import plot_crash_map
 

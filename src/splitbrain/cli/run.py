@@ -189,7 +189,7 @@ def command(
     if len(chosen) == 1 and settings.time_s is not None:
         ctx.fail("--time needs several seeds; for the simulated time, use --set duration=10s")
     if settings.on == "simulator" and (check_determinism or len(chosen) > 1):
-        from splitbrain.scenarios.runtime_choice import with_chosen_runtimes
+        from splitbrain.scenarios.reruns.runtime_choice import with_chosen_runtimes
 
         scenario, settings = with_chosen_runtimes(scenario), replace(settings, has_runtimes=True)
     if check_determinism:
@@ -235,7 +235,7 @@ def _run_twice(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> 
 
 
 def _suggest_missing_sections(run: RunResult) -> None:
-    from splitbrain.scenarios.advice import advice_for
+    from splitbrain.scenarios.setup_advice.advice import advice_for
 
     if lines := advice_for(run):
         note("\n  ".join(["\nTo get a verdict, write this in the scenario:", *lines]))

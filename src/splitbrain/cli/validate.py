@@ -86,7 +86,7 @@ def _report(file: str, scenario: Scenario | None, problems: list[Problem]) -> No
 
 
 def _warnings(scenario: Scenario | None) -> tuple[str, ...]:
-    from splitbrain.scenarios.setup_warnings import warnings_without_run
+    from splitbrain.scenarios.setup_advice.setup_warnings import warnings_without_run
 
     return () if scenario is None else warnings_without_run(scenario)
 

@@ -10,7 +10,7 @@ from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain.report.assumptions import assumption_remarks
 from splitbrain.report.client_links import client_link_remarks
 from splitbrain.report.remarks import Remarks, for_each_node
-from splitbrain.scenarios.completion.transactions import SAME_OPTIONS_NOTE
+from splitbrain.scenarios.checks_auto.transactions import SAME_OPTIONS_NOTE
 from splitbrain.scenarios.model import Scenario
 
 Summary = Mapping[str, Any]

@@ -32,20 +32,20 @@ from splitbrain.report.run_timeline import timeline
 from splitbrain.report.run_timeline.record import is_cut_short
 from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import coloured, table
-from splitbrain.scenarios.changed_settings import (
-    bundled_original,
-    describe_changed_settings,
-    own_description,
-)
 from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.check_names import CheckName
-from splitbrain.scenarios.drawn_options import describe_drawn_options
 from splitbrain.scenarios.model import UNKNOWN_BOUND
 from splitbrain.scenarios.reading.environments import describe_environment
 from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain.scenarios.runs.caveats import BOUND_FACTOR, MET_AFTER
 from splitbrain.scenarios.runs.fitting_record import fitting_of
 from splitbrain.scenarios.runs.unchecked_logs import UNDECIDED_CATCH_UP
+from splitbrain.scenarios.setup_advice.changed_settings import (
+    bundled_original,
+    describe_changed_settings,
+    own_description,
+)
+from splitbrain.scenarios.setup_advice.drawn_options import describe_drawn_options
 from splitbrain.sim.check.result import Ok
 from splitbrain.sim.units import format_duration, format_seconds
 

@@ -20,7 +20,7 @@ from splitbrain.report.explanation.explainer import explain
 from splitbrain.scenarios.checks.violation_kinds import HUNG, failures
 from splitbrain.scenarios.process.command_executables import has_traced_commands
 from splitbrain.scenarios.process.nondeterminism import Finding
-from splitbrain.scenarios.rerun import rerun_program
+from splitbrain.scenarios.reruns.program_reruns import rerun_program
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.search.determinism import RunOutcome, run_in_new_process
 

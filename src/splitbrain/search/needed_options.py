@@ -28,16 +28,16 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from splitbrain._runtime.introspection.none_analysis import is_bundled
 from splitbrain._runtime.slow_run_notice import slow_run_notice
 from splitbrain._runtime.watchdog import TimeUp, call_with_timeout
-from splitbrain.scenarios.auto.generator import AutoNemesis
-from splitbrain.scenarios.bounded_reruns import BoundedReruns, EarlyStop, stall_evident_us
 from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.violation_kinds import HUNG, failures
-from splitbrain.scenarios.drawn_options import Option, options_of, without_options
 from splitbrain.scenarios.loader import scenario_of
+from splitbrain.scenarios.nemesis_auto.generator import AutoNemesis
 from splitbrain.scenarios.reading.draw_syntax import parse_draw
 from splitbrain.scenarios.reading.drawn_configurations import validating_values_late
 from splitbrain.scenarios.reading.overrides import format_assignment
+from splitbrain.scenarios.reruns.bounded_reruns import BoundedReruns, EarlyStop, stall_evident_us
+from splitbrain.scenarios.setup_advice.drawn_options import Option, options_of, without_options
 from splitbrain.scenarios.verdict.simulator import silence
 from splitbrain.search.option_evidence import Need, OptionEvidence, Options, Sample
 

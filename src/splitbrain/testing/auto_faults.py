@@ -18,10 +18,14 @@ from typing import NamedTuple
 from hypothesis import strategies as st
 
 from splitbrain._runtime.example_tally import record_not_tried
-from splitbrain.scenarios.auto.fault_model import fault_model
-from splitbrain.scenarios.auto.generator import AutoSettings, auto_settings, lacks_permanent_crash
 from splitbrain.scenarios.checks.own_liveness import NO_PERMANENT_CRASH
 from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.nemesis_auto.fault_model import fault_model
+from splitbrain.scenarios.nemesis_auto.generator import (
+    AutoSettings,
+    auto_settings,
+    lacks_permanent_crash,
+)
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.sim.links.links import link_mapping
 from splitbrain.sim.testing.hypothesis_internals import draw_keep

@@ -8,9 +8,9 @@ from functools import partial
 from typing import Any
 
 from splitbrain.scenarios import releases
+from splitbrain.scenarios.reruns.runtime_choice import run_with_chosen_runtimes
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
-from splitbrain.scenarios.runtime_choice import run_with_chosen_runtimes
 from splitbrain.scenarios.verdict.simulator import Probing
 from splitbrain.testing.local_code import load
 from splitbrain.testing.messages import under_hypothesis

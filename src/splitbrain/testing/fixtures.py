@@ -18,20 +18,20 @@ from splitbrain._runtime import shell
 from splitbrain._runtime.example_tally import record_not_tried
 from splitbrain._runtime.manual import with_manual_paths
 from splitbrain.report.sanitize import printable
-from splitbrain.scenarios.auto.generator import lacks_permanent_crash
 from splitbrain.scenarios.checks.client_queues import warn_of_client_queues
 from splitbrain.scenarios.checks.own_liveness import NO_PERMANENT_CRASH
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.loader import read_raw
 from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.nemesis_auto.generator import lacks_permanent_crash
 from splitbrain.scenarios.process.registry import PROTOCOLS
 from splitbrain.scenarios.reading.environments import describe_environment
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain.scenarios.reading.scalar_fields import parse_seeds
+from splitbrain.scenarios.reruns.runtime_choice import run_with_chosen_runtimes
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
-from splitbrain.scenarios.runtime_choice import run_with_chosen_runtimes
 from splitbrain.search.confirmation import confirm_failure
 from splitbrain.search.model_checking import model_of_protocol, model_of_scenario
 from splitbrain.search.root_cause.analysis import MAX_CONTINUATIONS, decide

@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
-from splitbrain.scenarios.auto.pilot import SCALES_PER_RUN, run_pilot
 from splitbrain.scenarios.model import AUTO, Scenario
+from splitbrain.scenarios.nemesis_auto.pilot import SCALES_PER_RUN, run_pilot
 from splitbrain.scenarios.process.profiles import profile_of_kinds
 from splitbrain.scenarios.reading.faults import FaultContext
 from splitbrain.sim.faults.repetition import repetition_keys

@@ -214,8 +214,8 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
         trace: bool = True,
         **changes: object,
     ) -> RunResult:
-        from splitbrain.scenarios.auto.easy_cases import is_fault_free
-        from splitbrain.scenarios.auto.small_clusters import for_test
+        from splitbrain.scenarios.nemesis_auto.easy_cases import is_fault_free
+        from splitbrain.scenarios.nemesis_auto.small_clusters import for_test
         from splitbrain.search.campaign.decided_checks import DecidedChecks, lacks_nodes
         from splitbrain.search.campaign.tally import (
             decision_fields,

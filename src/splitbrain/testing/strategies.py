@@ -12,10 +12,10 @@ from hypothesis import strategies as st
 from splitbrain._api.importable_names import with_references
 from splitbrain._api.loading import dotted
 from splitbrain.scenarios.checks.declared_checks import declared_in, kinds_after
-from splitbrain.scenarios.class_scenarios import scenario_of_class
 from splitbrain.scenarios.loader import lasting_name
 from splitbrain.scenarios.process.core_protocols import core_protocol
 from splitbrain.scenarios.process.registry import PROTOCOLS
+from splitbrain.scenarios.searches.class_scenarios import scenario_of_class
 from splitbrain.scenarios.searches.family_choice import choose_family
 from splitbrain.scenarios.searches.table import FAMILY_SEARCHES
 from splitbrain.sim.testing.arguments import Argument, has_strategy

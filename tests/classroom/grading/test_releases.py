@@ -15,9 +15,9 @@ from splitbrain.classroom.grading.assignment import (
     write_handout,
 )
 from splitbrain.cli import main
-from splitbrain.scenarios.auto.generator import auto_settings
 from splitbrain.scenarios.loader import read_raw
-from tests.scenarios.auto.askers import Asker
+from splitbrain.scenarios.nemesis_auto.generator import auto_settings
+from tests.scenarios.nemesis_auto.askers import Asker
 from tests.sim.faults.greeter import Greeter
 
 pytestmark = pytest.mark.moderate

@@ -4,8 +4,8 @@ import pytest
 
 import splitbrain as sb
 from splitbrain.report.run_timeline import has_final_outage
-from splitbrain.scenarios.advice import advice_for
 from splitbrain.scenarios.checks import recovers
+from splitbrain.scenarios.setup_advice.advice import advice_for
 from tests.laws.convictions import conviction
 from tests.scenarios.checks.lasting_scenarios import (
     lasting_scenario,

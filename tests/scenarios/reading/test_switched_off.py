@@ -4,10 +4,10 @@ import pytest
 
 import splitbrain as sb
 from splitbrain.protocols.consensus.raft.server import RaftServer
-from splitbrain.scenarios.drawn_options import describe_drawn_options
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.reading.drawn_configurations import validating_values_late
 from splitbrain.scenarios.reading.overrides import parse_assignment
+from splitbrain.scenarios.setup_advice.drawn_options import describe_drawn_options
 
 pytestmark = pytest.mark.moderate
 

@@ -10,7 +10,7 @@ from click.testing import CliRunner
 import splitbrain as sb
 from splitbrain import testing
 from splitbrain.cli.campaign import command
-from splitbrain.scenarios.auto import generator
+from splitbrain.scenarios.nemesis_auto import generator
 from splitbrain.search.campaign.campaign import CampaignError, plan_campaign
 from splitbrain.sim.campaign.pools import ProcessPool
 from splitbrain.sim.faults.nemesis_kinds import AUTO_KINDS

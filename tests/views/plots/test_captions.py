@@ -6,7 +6,7 @@ import pytest
 
 import splitbrain as sb
 from splitbrain._api.plots import plan_plot
-from splitbrain.scenarios.setting_summary import describe_settings, list_settings
+from splitbrain.scenarios.setup_advice.setting_summary import describe_settings, list_settings
 from splitbrain.views.plots.plot_filters import Choice
 from splitbrain.views.plots.style import plot_style
 from tests.views.plots.default_plots import all_texts, default_figure, line_named

@@ -12,8 +12,8 @@ from dataclasses import dataclass, fields, replace
 from functools import partial
 
 from splitbrain._runtime.watchdog import TimeUp, call_with_timeout
-from splitbrain.scenarios.auto.generator import AutoNemesis, AutoSettings, auto_settings
 from splitbrain.scenarios.model import AUTO_NOT_LOADED, Scenario
+from splitbrain.scenarios.nemesis_auto.generator import AutoNemesis, AutoSettings, auto_settings
 from splitbrain.search.campaign.errors import CampaignError
 from splitbrain.search.campaign.job_runner import run_jobs
 from splitbrain.search.campaign.seed_job import SeedJob, job_scenario

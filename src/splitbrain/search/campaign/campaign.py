@@ -73,8 +73,8 @@ def plan_campaign(
     """
     from splitbrain.scenarios.loader import expand_class, load_scenario, scenario_of
     from splitbrain.scenarios.reading.overrides import format_assignment
+    from splitbrain.scenarios.reruns.runtime_choice import choose_runtimes
     from splitbrain.scenarios.runner import validate_coverage_conditions
-    from splitbrain.scenarios.runtime_choice import choose_runtimes
 
     name, changes = expand_class(str(name), changes)
     scenario = load_scenario(name, changes)

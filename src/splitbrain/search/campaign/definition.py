@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime import hash_seed
 from splitbrain._version import __version__
-from splitbrain.scenarios.auto.generator import AutoNemesis, auto_settings
 from splitbrain.scenarios.model import AUTO, Scenario
+from splitbrain.scenarios.nemesis_auto.generator import AutoNemesis, auto_settings
 from splitbrain.scenarios.process.command_executables import describe_executables
 from splitbrain.scenarios.runs.code_digest import code_digest, modules_named
 from splitbrain.search.campaign.coverage import declared_coverage, own_handlers

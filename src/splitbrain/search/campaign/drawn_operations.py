@@ -14,8 +14,6 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from splitbrain._runtime import shell
-from splitbrain.scenarios.changed_settings import bundled_original
-from splitbrain.scenarios.drawn_options import options_of
 from splitbrain.scenarios.reading.overrides import format_assignment
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.failed_admin_operations import (
@@ -23,6 +21,8 @@ from splitbrain.scenarios.runs.failed_admin_operations import (
     optional_operations,
     optional_successes,
 )
+from splitbrain.scenarios.setup_advice.changed_settings import bundled_original
+from splitbrain.scenarios.setup_advice.drawn_options import options_of
 from splitbrain.scenarios.verdict import control as controls
 from splitbrain.scenarios.verdict.simulator import silence
 

@@ -18,9 +18,9 @@ from hashlib import sha256
 from splitbrain._runtime.watchdog import TimeUp, call_with_timeout
 from splitbrain.report.explanation.explainer import explained_program_steps
 from splitbrain.report.explanation.reruns.app_state import failed_checks, names_used_by
-from splitbrain.scenarios import rerun
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.reruns import program_reruns as rerun
 from splitbrain.scenarios.runner import begin, run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.search.campaign.seed_rows import NOT_RERUN

@@ -17,7 +17,6 @@ from typing import TYPE_CHECKING, Any
 from splitbrain._runtime import shell
 from splitbrain._runtime.method_coverage import MethodCoverage
 from splitbrain._runtime.text import join_with_and
-from splitbrain.scenarios.changed_settings import bundled_original
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.process.class_defaults import ClassDefault, bundled_value
 from splitbrain.scenarios.process.class_under_test import under_test
@@ -25,6 +24,7 @@ from splitbrain.scenarios.reading.overrides import format_assignment
 from splitbrain.scenarios.reading.setting_paths import with_values
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.fitting_record import fitting_of
+from splitbrain.scenarios.setup_advice.changed_settings import bundled_original
 from splitbrain.scenarios.verdict.simulator import silence
 from splitbrain.search.campaign.tally import rule_fields
 

@@ -17,11 +17,11 @@ from splitbrain._runtime import hash_seed
 from splitbrain._runtime.gc_tuning import rare_gc
 from splitbrain._runtime.watchdog import TimeUp, call_with_timeout
 from splitbrain._user_warnings import warn_user
-from splitbrain.scenarios.auto.generator import AutoNemesis
 from splitbrain.scenarios.checks.metrics import with_single_run_metrics
 from splitbrain.scenarios.checks.registry import with_deferral
 from splitbrain.scenarios.checks.search_budget import Deferral
 from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.nemesis_auto.generator import AutoNemesis
 from splitbrain.scenarios.process.nondeterminism import Finding
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.runs.code_digest import (
@@ -189,9 +189,9 @@ class SeedJob:
     def _run(self, scenario: Scenario, seed: int, probe: Probe) -> Row:
         from splitbrain.scenarios.checks.rumor_traffic import never_stops
         from splitbrain.scenarios.checks.run_measures import detection_overrun_us
-        from splitbrain.scenarios.ignored_settings import ignored_settings
         from splitbrain.scenarios.runner import run_scenario
-        from splitbrain.scenarios.setup_warnings import setup_warnings
+        from splitbrain.scenarios.setup_advice.ignored_settings import ignored_settings
+        from splitbrain.scenarios.setup_advice.setup_warnings import setup_warnings
         from splitbrain.search.campaign.inspection_plans import plan_inspection
         from splitbrain.search.confirmation import confirm_failure
 

@@ -29,7 +29,7 @@ from splitbrain.scenarios.reading.graphs import names_graph
 from splitbrain.scenarios.reading.overrides import format_settings, with_overrides
 from splitbrain.scenarios.runs.code_digest import code_digest, modules_named
 from splitbrain.scenarios.runs.fitting_record import follows_pilot
-from splitbrain.scenarios.setting_summary import (
+from splitbrain.scenarios.setup_advice.setting_summary import (
     Setting,
     describe_section,
     describe_settings,
@@ -220,7 +220,7 @@ def sweep_of(
 
     ``progress`` receives the sweep and the number of its points that are loaded, beginning with 0.
     """
-    from splitbrain.scenarios.runtime_choice import with_chosen_runtimes
+    from splitbrain.scenarios.reruns.runtime_choice import with_chosen_runtimes
 
     scenario = with_chosen_runtimes(scenario)
     chosen = tuple(dict.fromkeys(seeds)) or scenario.seeds
@@ -300,7 +300,7 @@ def _with_common_duration(sweep: Sweep, points: Mapping[str, Scenario]) -> Sweep
     ``points`` has their scenarios, each with its own duration. They are not loaded again. So if
     an activity depends on the duration, the report says that it is derived for each point.
     """
-    from splitbrain.scenarios.completion.sweeps import common_completion
+    from splitbrain.scenarios.checks_auto.sweeps import common_completion
 
     shared = {}
     if sweep.raw.get("duration") is None and "duration" not in dict(sweep.vary):

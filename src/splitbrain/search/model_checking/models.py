@@ -12,13 +12,13 @@ from typing import Any
 
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import MS, NodeId
-from splitbrain.scenarios.auto.fault_model import fault_model
 from splitbrain.scenarios.checks.declared_checks import declared_in, with_declared_checks
-from splitbrain.scenarios.class_scenarios import is_from_scratch
 from splitbrain.scenarios.loader import from_value, load_scenario, read_raw
 from splitbrain.scenarios.model import AUTO, Scenario
+from splitbrain.scenarios.nemesis_auto.fault_model import fault_model
 from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.process.registry import resolve
+from splitbrain.scenarios.searches.class_scenarios import is_from_scratch
 from splitbrain.scenarios.traffic.client_processes import client_process
 from splitbrain.scenarios.traffic.drawn_calls import sample_calls
 from splitbrain.scenarios.traffic.membership_roles import roles_in

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.violation_kinds import failures
-from splitbrain.scenarios.completion.unbounded_checks import checks_with_bounds
+from splitbrain.scenarios.checks_auto.unbounded_checks import checks_with_bounds
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.model import ENDS_EARLY, Scenario
 from splitbrain.scenarios.runner import run_scenario

@@ -13,7 +13,7 @@ import pytest
 
 import splitbrain as sb
 from splitbrain.report.explanation.explainer import explain
-from splitbrain.scenarios import rerun
+from splitbrain.scenarios.reruns import program_reruns as rerun
 from splitbrain.sim.programs.host.inspection.app_snapshots import AppSnapshots
 
 pytestmark = pytest.mark.moderate

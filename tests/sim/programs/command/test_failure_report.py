@@ -5,7 +5,7 @@ import pytest
 from splitbrain._runtime.slow_run_notice import slow_run_notice
 from splitbrain.report.explanation.explainer import explain
 from splitbrain.scenarios import runner
-from splitbrain.scenarios.run_status import announce_if_slow
+from splitbrain.scenarios.programs.run_status import announce_if_slow
 
 pytestmark = pytest.mark.moderate
 

@@ -7,7 +7,7 @@ from click.testing import CliRunner
 
 import splitbrain as sb
 from splitbrain.cli import main
-from splitbrain.scenarios.auto.generator import auto_settings
+from splitbrain.scenarios.nemesis_auto.generator import auto_settings
 from splitbrain.sim.faults.faults import Reset
 from tests.report.generated_runs import assert_stored_like_live
 

@@ -12,7 +12,7 @@ from click.testing import CliRunner
 import splitbrain as sb
 from splitbrain.cli import main
 from splitbrain.scenarios import runner
-from splitbrain.scenarios.auto.generator import auto_settings
+from splitbrain.scenarios.nemesis_auto.generator import auto_settings
 from splitbrain.scenarios.process.nondeterminism import NondeterminismWarning
 from splitbrain.sim.programs.command.keys import remembering_trust
 from splitbrain.sim.programs.lifecycle import CannotRun

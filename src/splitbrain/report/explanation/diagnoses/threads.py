@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from splitbrain.report.explanation.model import Explanation, with_diagnoses
 from splitbrain.report.number_format import format_timestamp
 from splitbrain.report.table import columns
-from splitbrain.scenarios.rerun import thread_reports
+from splitbrain.scenarios.reruns.program_reruns import thread_reports
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult

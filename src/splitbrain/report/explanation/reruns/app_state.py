@@ -13,7 +13,7 @@ from splitbrain.report.explanation.field_values.values import ABSENT, REMOVED
 from splitbrain.report.explanation.violation.witness import Witness
 from splitbrain.report.trace_index import LazyEvents
 from splitbrain.scenarios.checks.violation_kinds import failures
-from splitbrain.scenarios.rerun import NamesIn, record_app_snapshots
+from splitbrain.scenarios.reruns.program_reruns import NamesIn, record_app_snapshots
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult

@@ -9,13 +9,13 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from splitbrain.scenarios.bounded_reruns import Recurrence
 from splitbrain.scenarios.checks import contracts, recovers
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.deadlines import stable_from
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.checks.rerun_scope import WrongOutput, scope_of
 from splitbrain.scenarios.checks.violation_kinds import failures
+from splitbrain.scenarios.reruns.bounded_reruns import Recurrence
 from splitbrain.scenarios.verdict.conclusion import Conclusion
 from splitbrain.sim.check import broadcast, commit, gossip
 from splitbrain.sim.check.invariants import EventuallyAlways

@@ -39,8 +39,8 @@ from splitbrain.report.explanation.reruns.departures.shadow import (
     Takeover,
 )
 from splitbrain.report.explanation.reruns.departures.statements import Statement, definition_of
-from splitbrain.scenarios.bounded_reruns import PATIENCE, Stopped
 from splitbrain.scenarios.process.class_under_test import under_test
+from splitbrain.scenarios.reruns.bounded_reruns import PATIENCE, Stopped
 from splitbrain.scenarios.runner import repeat_run
 
 if TYPE_CHECKING:

@@ -33,7 +33,7 @@ from splitbrain.protocols.step import (
 from splitbrain.protocols.values import NodeId, Signed
 from splitbrain.report.explanation.reruns.departures.overrides import Method, Subclass
 from splitbrain.report.explanation.reruns.step_lines import without_shortcuts
-from splitbrain.scenarios.bounded_reruns import Stopped
+from splitbrain.scenarios.reruns.bounded_reruns import Stopped
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.instrumented_step import InstrumentedContext
 

@@ -1,0 +1,287 @@
+"""Fills in what a core protocol's scenario leaves out.
+
+A scenario is *short* if it lacks ``nodes``, ``duration`` or a bound that a check requires, or has
+``checks: auto``. Releases up to 0.8 refused all of these, so completion changes no earlier run.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+from splitbrain.protocols.machines import is_read_only
+from splitbrain.scenarios.check_origins import CHECK_ORIGINS, DERIVED, with_origin
+from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
+from splitbrain.scenarios.checks.deadline_advice import deadline_us
+from splitbrain.scenarios.checks.declared_checks import with_declared_checks
+from splitbrain.scenarios.checks_auto.auto_checks import complete_checks
+from splitbrain.scenarios.checks_auto.client_traffic import CLIENTS
+from splitbrain.scenarios.checks_auto.conditions import Conditions, conditions_of, repeats_until_end
+from splitbrain.scenarios.checks_auto.default_size import (
+    default_duration_us,
+    default_nodes,
+    last_named_node,
+)
+from splitbrain.scenarios.checks_auto.guarantees import activity_for, activity_notes, guarantees_of
+from splitbrain.scenarios.checks_auto.reasons import remark_of
+from splitbrain.scenarios.checks_auto.unbounded_checks import lacks_bound, with_bound
+from splitbrain.scenarios.model import (
+    AUTO,
+    ENDS_EARLY,
+    CheckSpec,
+    Completion,
+    DerivedCheck,
+    Omission,
+    Scenario,
+    has_auto,
+    split_entry,
+)
+from splitbrain.scenarios.process.node_kinds import parse_kinds
+from splitbrain.scenarios.process.profiles import Profile, profile_of_kinds
+from splitbrain.scenarios.reading.drawn_configurations import read_with_draw
+from splitbrain.scenarios.reading.scalar_fields import MAX_NODES
+from splitbrain.scenarios.reading.scenario import read_scenario
+from splitbrain.sim.units import format_duration, parse_duration
+from splitbrain.sim.validation import FieldError, FieldErrors
+
+Raw = dict[str, Any]
+
+_DRAFT_DURATION = "8760h"  # a year, in which every fault fits
+_DRAFT_BOUND_US = 1
+_REPETITIONS = 5  # of a fault that repeats until the end, in a run of the default duration
+
+
+def read_short(written: Raw, source: Path | None) -> Scenario:
+    """Complete a short scenario and build it, or raise FieldErrors.
+
+    Only a core protocol's scenario is completed. Another one is refused for what it lacks.
+    """
+    if not isinstance(written.get("protocol"), str):
+        return read_with_draw(written, source)
+    data = {key: value for key, value in written.items() if value is not None}
+    if "nodes" not in data:
+        data["nodes"] = default_nodes(data)
+    try:
+        profile = profile_of_kinds(parse_kinds(written["protocol"]))
+    except FieldError:
+        # A core protocol may be misspelled, so report every error except for the missing keys.
+        _read_draft(data, None, source)
+        raise
+    if profile is None:
+        return read_with_draw(written, source)
+    if written.get("nodes") is None:
+        _check_implied_size(written)
+    try:
+        return _complete(written, data, profile, source)
+    except FieldError as error:
+        if written.get("nodes") is not None:
+            raise
+        raise FieldErrors(_with_default_nodes(one, data["nodes"]) for one in error.errors) from None
+
+
+def _complete(written: Raw, data: Raw, profile: Profile, source: Path | None) -> Scenario:
+    is_auto = has_auto(data.get("checks"))
+    supplies_activity = is_auto and profile.lacks_activity(data)
+    if is_auto and (needed := profile.missing_parameters(data)):
+        data["parameters"] = {**data.get("parameters", {}), **needed}
+    if supplies_activity and profile.activity_key == "traffic":
+        data["traffic"] = {"clients": CLIENTS}  # until we know more, for faults that name a client
+    # The bounds decide the duration, and that decides the activity, on which a guarantee may rest.
+    if "duration" not in data:
+        activity_bounds = profile.activity_bounds if supplies_activity else 0
+        duration_us = _default_duration_us(data, profile, source, activity_bounds)
+        data["duration"] = format_duration(duration_us)
+    draft = _read_draft(data, profile, source)
+    if (
+        is_auto
+        and _writes_at_named_node(draft)
+        and (relay := profile.missing_relay_parameters(data))
+    ):
+        data["parameters"] = {**data.get("parameters", {}), **relay}
+        draft = _read_draft(data, profile, source)
+    conditions = conditions_of(draft)
+    if written.get("duration") is None and _idles_after_faults(draft, profile):
+        data.setdefault(ENDS_EARLY, True)
+    if supplies_activity:
+        data |= activity_for(draft, profile, conditions)
+        draft = _read_draft(data, profile, source)
+
+    guarantees = guarantees_of(draft, profile, conditions)
+    entries, omitted = complete_checks(_items(data), guarantees, draft, conditions)
+    if "checks" in data:
+        data["checks"] = [entry.data for entry in entries]
+    if is_auto:
+        data = with_declared_checks(data)
+    assumed = {
+        key: value
+        for key, value in data.items()
+        if value != written.get(key) and key != CHECK_ORIGINS
+    }
+    ours = [entry.data for entry in entries if entry.has_derived_bound]
+    scenario = read_with_draw(with_origin(data, AUTO if is_auto else DERIVED, ours), source)
+    checks = scenario.checks[: len(entries)]  # the declared ones follow
+    derived = [
+        index
+        for index, (spec, entry) in enumerate(zip(checks, entries, strict=True))
+        if entry.has_derived_bound and BUNDLED_CHECKS[spec.id].holds_before_deadline
+    ]
+    raw = _without_untested_bounds(scenario, derived, conditions, written.get("checks"))
+    completion = Completion(
+        # The default name comes from the file's, which a sweep's workers do not know.
+        written={"name": scenario.name, "title": scenario.title, **written},
+        completed=raw,
+        assumed={key: assumed[key] for key in sorted(assumed, key=_report_order)},
+        omitted=tuple(Omission(name, str(why)) for name, why in omitted),
+        limits=tuple(replace(remark_of(why), subject=name) for name, why in omitted),
+        derived_bounds=tuple(scenario.checks[index] for index in derived),
+        notes=activity_notes(draft, profile) if supplies_activity else (),
+        derived_checks=tuple(
+            _derived_check(spec)
+            for spec, entry in zip(checks, entries, strict=True)
+            if entry.has_derived_bound
+        ),
+    )
+    return replace(scenario, raw=raw, completion=completion)
+
+
+def _writes_at_named_node(draft: Scenario) -> bool:
+    traffic = draft.traffic
+    calls = () if traffic is None else (*traffic.calls, *traffic.also)
+    return any(call.server in draft.nodes and not is_read_only(call.command) for call in calls)
+
+
+def _idles_after_faults(draft: Scenario, profile: Profile) -> bool:
+    """Return whether ``nemesis: auto`` keeps clients busy until the deadlines have passed."""
+    has_clients = profile.activity_key == "traffic"
+    return has_clients and draft.nemesis == AUTO and draft.release.ends_runs_early
+
+
+def _check_implied_size(written: Raw) -> None:
+    """Point an error about the cluster's size at the name that implies it."""
+    last = last_named_node(written)
+    if last is not None and last.number > MAX_NODES:
+        allowed = f"a node up to n{MAX_NODES}"
+        hint = "without `nodes`, the cluster has all nodes from n1 to the last one that is named"
+        raise FieldErrors([FieldError(f"n{last.number}", allowed, path=last.path, hint=hint)])
+
+
+def _report_order(key: str) -> int:
+    order = ("nodes", "duration", ENDS_EARLY, "parameters", "traffic", "workload", "checks")
+    return order.index(key)
+
+
+def _with_default_nodes(error: FieldError, count: int) -> FieldError:
+    """Say how to name the nodes, in an error that lists the default ones as the valid values."""
+    if f"n{count}" not in error.allowed or error.hint:
+        return error
+    hint = f"the default nodes are n1 to n{count}; for other ids, add a line such as nodes: [a, b]"
+    return FieldError(error.given, error.allowed, path=error.path, hint=hint)
+
+
+# -- drafts ---------------------------------------------------------------------------------------
+
+
+def _read_draft(data: Raw, profile: Profile | None, source: Path | None) -> Scenario:
+    """Validate all that the user wrote, with placeholders for what is still unknown."""
+    draft = dict(data)
+    checks = data.get("checks")
+    listed = {index: item for index, item in enumerate(_items(data)) if item != AUTO}
+    if checks == AUTO or isinstance(checks, list):
+        draft["checks"] = [_with_draft_bound(item, profile) for item in listed.values()]
+    if "duration" not in data:
+        draft["duration"] = _DRAFT_DURATION
+        if isinstance(data.get("faults"), list):
+            draft["faults"] = [_with_few_repetitions(entry) for entry in data["faults"]]
+        if isinstance(data.get("nemesis"), Mapping) and "stop" not in data["nemesis"]:
+            del draft["nemesis"]  # its faults would spread over the whole year
+    try:
+        return read_scenario(draft, source)
+    except FieldError as error:
+        raise FieldErrors(_at_written_index(one, list(listed)) for one in error.errors) from None
+
+
+def _at_written_index(error: FieldError, indexes: Sequence[int]) -> FieldError:
+    """Point an error in a draft's ``checks``, which lack the item ``auto``, at the written item."""
+    match error.path:
+        case ("checks", int(index), *rest) if indexes:
+            path = ("checks", indexes[index], *rest)
+            return FieldError(error.given, error.allowed, path=path, hint=error.hint)
+    return error
+
+
+def _with_draft_bound(entry: Any, profile: Profile | None) -> Any:
+    """Fill in a bound that may be derived. The parser reports the lack of any other."""
+    name, _ = split_entry(entry)
+    is_derived = profile is None or name in profile.checks_with_bounds
+    return with_bound(entry, _DRAFT_BOUND_US) if is_derived and lacks_bound(entry) else entry
+
+
+def _with_few_repetitions(entry: Any) -> Any:
+    if not repeats_until_end(entry):
+        return entry
+    count_key = "times" if "times" in entry and "message" not in entry else "repeat"
+    return {**entry, count_key: _REPETITIONS}
+
+
+def _default_duration_us(
+    data: Raw, profile: Profile, source: Path | None, activity_bounds: int
+) -> int:
+    draft = _read_draft(data, profile, source)
+    # The faults of `nemesis: auto` fill the duration, and it adds the time to recover by itself.
+    if draft.nemesis == AUTO:
+        draft = replace(draft, nemesis=None)
+    conditions = conditions_of(draft)
+    listed = [split_entry(entry)[0] for entry in _items(data) if lacks_bound(entry)]
+    guarantees = [
+        replace(guarantee, is_in_auto=True) if guarantee.check in listed else guarantee
+        for guarantee in guarantees_of(draft, profile, conditions)
+    ]
+    duration_us = default_duration_us(
+        draft, conditions, guarantees, "nemesis" in data, activity_bounds
+    )
+    if isinstance(nemesis := data.get("nemesis"), Mapping) and "stop" not in nemesis:
+        with suppress(FieldError):  # reported when the nemesis is parsed
+            times_us = [parse_duration(nemesis.get(key, "0s")) for key in ("start", "heal_at")]
+            duration_us += max(times_us)
+    return duration_us
+
+
+# -- checks ---------------------------------------------------------------------------------------
+
+
+def _items(data: Raw) -> list[Any]:
+    """Return the items of ``checks``. The parser reports any other value than a list or auto."""
+    checks = data.get("checks")
+    if checks == AUTO:
+        return [AUTO]
+    return checks if isinstance(checks, list) else []
+
+
+def _derived_check(spec: CheckSpec) -> DerivedCheck:
+    rules = BUNDLED_CHECKS[spec.id].obligations
+    return DerivedCheck(spec, tuple(rule.id for rule in rules if rule.liveness))
+
+
+def _without_untested_bounds(
+    scenario: Scenario, derived: Sequence[int], conditions: Conditions, written_checks: object
+) -> Mapping[str, Any]:
+    """Leave a derived bound out of the data if the run may end before it expires.
+
+    A written bound may hold in such a run, and a derived one must not. Whoever loads this data,
+    such as a replay or a campaign's worker, derives the bound again and gets the same verdict.
+    """
+    if not derived or conditions.nemesis_us:  # `nemesis: auto` runs until the bounds have expired
+        return scenario.raw
+    checks = list(scenario.raw["checks"])
+    for index in derived:
+        due_us = deadline_us(scenario, scenario.checks[index], conditions.faults_end_us)
+        if conditions.has_open_end or due_us > scenario.duration_us:
+            name, options = split_entry(checks[index])
+            others = {key: value for key, value in options.items() if key != "bound"}
+            checks[index] = {name: others} if others else name
+            if not lacks_bound(checks[index]):  # an optional bound is derived only by `auto`
+                return {**scenario.raw, "checks": written_checks}
+    return {**scenario.raw, "checks": checks}

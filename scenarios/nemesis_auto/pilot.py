@@ -1,0 +1,496 @@
+"""Pilot runs, which measure how fast a system is before any fault is generated for it.
+
+Suppose that five Raft servers run under ``nemesis: auto``, with a latency of 5 ms. A partition of
+10 ms would end before any of them noticed it, so the lengths of the faults must suit the system.
+Without faults, we see that its longest timer is typically set to 227 ms. When we crash its busiest
+node, the others react after 183 ms. The longer of these times, rounded, is the *time scale*, in
+multiples of which the faults are drawn. ``splitbrain run --verbose`` prints it:
+
+    nemesis: auto, time scale 200ms, 6 faults
+
+There is one run without faults, and one in which the busiest node crashes, or is isolated if the
+assumptions do not let it crash. Both use the scenario's base settings, not drawn ones. The timers
+that a Python program sets only rarely, such as once at start-up, are ignored.
+
+A role other than ``leader`` that one node holds costs one more run, in which that node fails. If
+another node then takes the role, it is a leader's. If several roles move, as those of a primary and
+its backup do, the leader's is the one that the others are promoted to.
+
+A real server is slow to run, so one run gives all its times. If its ``roles`` include ``leader``,
+the pilot isolates the leader and measures how long it takes until another node claims that role. If
+there is no such role, or no node takes over, the time scale is 1 s, but at most an eighth of the
+duration.
+"""
+
+from __future__ import annotations
+
+import warnings
+from collections import Counter, defaultdict
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from statistics import median_low
+from typing import Any
+
+from splitbrain.protocols.values import MS, SECOND, NodeId
+from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.nemesis_auto.fault_model import fault_model
+from splitbrain.scenarios.nemesis_auto.small_clusters import working_sizes
+from splitbrain.scenarios.process.command_executables import has_traced_commands
+from splitbrain.scenarios.runner import build, run_scenario
+from splitbrain.sim.cluster import Cluster
+from splitbrain.sim.cluster.node import RunError
+from splitbrain.sim.cluster.roles import nodes_with_role, role_of
+from splitbrain.sim.faults.faults import Crash, Fault, Partition, Target
+from splitbrain.sim.faults.plan import Plan
+from splitbrain.sim.faults.targets import PlanScope
+from splitbrain.sim.programs.host.net.packets import Tcp
+from splitbrain.sim.programs.lifecycle import AppUsage
+from splitbrain.sim.programs.output import FILE_OPERATION_NAMES
+
+Event = dict[str, Any]
+
+SCALES_PER_RUN = 8
+"""A timeout that fits into a run fewer times than this is too slow to set the pace of faults."""
+_SEED = 0
+_MAX_EVENTS = 2_500
+_MAX_SOLE_ROLES = 4  # each costs a run, and more of them are rather the nodes' names
+_ROUND_TRIPS = 5  # the least time scale: a fault must outlast a short exchange of messages
+_SERVER_TIMEOUT_US = 1 * SECOND  # etcd's election timeout, and typical of other servers
+_WARM_UP_US = 3 * SECOND
+_STEPS = (10, 15, 20, 30, 50, 70, 100)  # the leading digits of a rounded time
+
+
+@dataclass(frozen=True, slots=True)
+class Pilot:
+    """What the pilot runs showed. Times are in µs, and 0 if there was nothing to measure.
+
+    The times from which faults are drawn are rounded coarsely, so that a small change to the code
+    seldom changes the faults of a seed.
+
+    Attributes:
+        time_scale_us: The time that the system needs to notice a failure and act on it.
+        latency_us: The median delay of a message between nodes.
+        timer_us: The longest timeout that is short enough to set the pace of faults.
+        slow_timer_us: The longest timeout that is too long for that, but shorter than the run.
+        recovery_us: How long the others took to react when the busiest node failed.
+        operation_us: The time within which nine in ten client operations completed.
+        operation_gap_us: The mean time from one client operation to the next.
+        first_operation_us: The time of the first client operation.
+        last_operation_us: The time of the last one, if the pilot ran to the end.
+        leader_role: A role that exactly one of several nodes held, or "".
+        client_kinds: The kinds of program that only act as clients of the others.
+        leader_candidates: The nodes whose log can claim the role of leader.
+        is_assumed: Whether the time scale is a default, because nothing could be measured.
+        file_kinds: The kinds of program that changed a file.
+        preempted: The nodes on which a thread was preempted.
+        has_connections: Whether a program sent data over TCP.
+        is_leader_fixed: Whether no other node took ``leader_role`` when its holder failed.
+        is_leader_undeclared: Whether that role is a string that the protocol does not declare.
+        message_types: The class names of the messages that were sent.
+        small_sizes: The numbers of nodes to which an environment may reduce the cluster.
+    """
+
+    time_scale_us: int
+    latency_us: int
+    timer_us: int
+    slow_timer_us: int
+    recovery_us: int
+    operation_us: int
+    operation_gap_us: int
+    first_operation_us: int
+    last_operation_us: int
+    leader_role: str
+    client_kinds: frozenset[str]
+    leader_candidates: frozenset[NodeId] = frozenset()
+    is_assumed: bool = False
+    file_kinds: frozenset[str] = frozenset()
+    preempted: frozenset[NodeId] = frozenset()
+    has_connections: bool = False
+    is_leader_fixed: bool = False
+    is_leader_undeclared: bool = False
+    message_types: frozenset[str] = frozenset()
+    small_sizes: frozenset[int] = frozenset()
+
+
+def run_pilot(scenario: Scenario) -> Pilot:
+    """Measure a scenario's times, and find its leader."""
+    bare = replace(scenario, draw=None, nemesis=None, checks=(), metrics=(), sometimes={})
+    is_traced = has_traced_commands(scenario.raw)
+    electing = [kind.nodes for kind in scenario.kinds if "leader" in kind.protocol.logged_roles]
+    if is_traced and not scenario.time_scale_us and any(len(nodes) > 1 for nodes in electing):
+        cluster, events, recovery_us = _record_failover(bare)
+    else:
+        cluster, events = _record(bare, ())
+        recovery_us = 0
+    client_kinds = _client_kinds(scenario, cluster)
+    servers = [
+        node for kind in scenario.kinds if kind.name not in client_kinds for node in kind.nodes
+    ]
+    latency_us = _latency(events, set(scenario.nodes))
+    # A server's timers are the ticks of its runtime, which say nothing about its timeouts.
+    timeouts = [] if is_traced else _timeouts(scenario, events)
+    limit_us = scenario.duration_us // SCALES_PER_RUN
+    timer_us = max((us for us in timeouts if us <= limit_us), default=0)
+    slow_timer_us = max((us for us in timeouts if limit_us < us < scenario.duration_us), default=0)
+    startup_us = cluster.startup.offset_us
+    end_us = max(0, cluster.now - startup_us)
+    if not (is_traced or scenario.time_scale_us):
+        recovery_us = _recovery(bare, end_us, events, servers)
+    is_assumed = is_traced and not recovery_us
+    measured_timeout_us = timer_us or min(timeouts, default=0)
+    timeout_us = _SERVER_TIMEOUT_US if is_assumed else measured_timeout_us
+    waits_us = min(limit_us, max(timeout_us, recovery_us))
+    invocations_us = [max(0, operation.invoked_us - startup_us) for operation in cluster.history]
+    if not invocations_us:
+        invocations_us = [0]
+    durations_us = sorted(
+        op.completed_us - op.invoked_us for op in cluster.history if op.completed_us
+    )
+    leader_role, is_leader_fixed = _find_leader(bare, cluster, end_us)
+    return Pilot(
+        time_scale_us=round_coarsely(max(waits_us, 2 * _ROUND_TRIPS * latency_us, MS)),
+        latency_us=round_coarsely(latency_us),
+        timer_us=timer_us,
+        slow_timer_us=slow_timer_us,
+        recovery_us=recovery_us,
+        operation_us=round_coarsely(
+            durations_us[len(durations_us) * 9 // 10] if durations_us else 0
+        ),
+        operation_gap_us=round_coarsely(
+            (invocations_us[-1] - invocations_us[0]) // len(invocations_us)
+        ),
+        first_operation_us=round_coarsely(invocations_us[0]),
+        last_operation_us=round_coarsely(invocations_us[-1])
+        if end_us >= scenario.duration_us
+        else 0,
+        leader_role=leader_role,
+        client_kinds=client_kinds,
+        leader_candidates=frozenset().union(*electing),
+        is_assumed=is_assumed,
+        file_kinds=_file_kinds(scenario, events),
+        preempted=frozenset(cluster.get_or_create_shared_state(AppUsage).preempted),
+        has_connections=scenario.kinds.has_asyncio and _has_tcp_data(events),
+        is_leader_fixed=is_leader_fixed,
+        is_leader_undeclared=leader_role not in ("", *scenario.kinds.roles),
+        message_types=frozenset(
+            _type_name(effect.get("value"))
+            for event in events
+            for effect in event.get("effects", ())
+            if "send" in effect
+        ),
+        small_sizes=working_sizes(scenario),
+    )
+
+
+def round_coarsely(us: int) -> int:
+    """Round a time to the nearest of `_STEPS` times a power of ten: 1,700 becomes 1,500."""
+    if us < _STEPS[0]:
+        return us
+    unit: int = 10 ** (len(str(us)) - 2)
+    return min((step * unit for step in _STEPS), key=lambda candidate: abs(candidate - us))
+
+
+class _EnoughEvents(Exception):
+    """Ends a pilot run early."""
+
+
+def _record(
+    scenario: Scenario, faults: Sequence[Fault], is_done: Callable[[Cluster], bool] | None = None
+) -> tuple[Cluster, list[Event]]:
+    """Run until the end or an exception, or until ``is_done`` (by default, `_MAX_EVENTS`).
+
+    The seeds will report any problem. The events' times are those of the scenario, so they are
+    negative during start-up.
+    """
+    clusters: list[Cluster] = []  # `prepare` keeps the cluster, because the run may not return
+    startup_events = 0
+
+    def stop_if_enough(cluster: Cluster) -> None:
+        nonlocal startup_events
+        count = cluster.recorder.next_id if cluster.recorder else 0
+        if cluster.startup.is_complete:
+            is_enough = is_done(cluster) if is_done else count > startup_events + _MAX_EVENTS
+            if is_enough:
+                raise _EnoughEvents
+        elif scenario.kinds.has_asyncio:
+            startup_events = count
+        cluster.engine.call_later(MS + cluster.now // 16, stop_if_enough, cluster)
+
+    def prepare(cluster: Cluster) -> None:
+        clusters.append(cluster)
+        stop_if_enough(cluster)
+
+    with suppress(_EnoughEvents, RunError), warnings.catch_warnings():
+        warnings.simplefilter("ignore")
+        run_scenario(scenario, _SEED, plan=Plan(tuple(faults)), prepare=prepare)
+    cluster = clusters[-1] if clusters else build(scenario, _SEED)
+    events = cluster.recorder.events() if cluster.recorder else []
+    if offset_us := cluster.startup.offset_us:
+        events = [{**event, "t": event["t"] - offset_us} for event in events]
+    return cluster, events
+
+
+def _record_failover(scenario: Scenario) -> tuple[Cluster, list[Event], int]:
+    """Isolate the leader, and also return how long it took another node to lead, or 0.
+
+    Servers are slow to run, so this one run serves for all measurements.
+    """
+    at_us = min(_WARM_UP_US, scenario.duration_us // 3)
+    until_us = at_us + 2 * scenario.duration_us // SCALES_PER_RUN
+    leaders: set[NodeId] = set()
+
+    def is_done(cluster: Cluster) -> bool:
+        now_us = cluster.now - cluster.startup.offset_us
+        claims = {name for name, node in cluster.nodes.items() if role_of(node.process) == "leader"}
+        if now_us <= at_us:
+            leaders.update(claims)
+        return now_us > until_us or not claims <= leaders
+
+    fault = Partition(at_us=at_us, shape="isolate", groups=((Target("role", "leader"),),))
+    cluster, events = _record(scenario, (fault,), is_done)
+    claims = [event["t"] for event in events if event.get("delta", {}).get("role") == "leader"]
+    # Without a leader before the fault, the next claim is the first election, not a failover.
+    if not claims or claims[0] > at_us:
+        return cluster, events, 0
+    return cluster, events, next((time - at_us for time in claims if time > at_us), 0)
+
+
+def _latency(events: Sequence[Event], nodes: set[NodeId]) -> int:
+    """Return the median delay between the nodes or, if they only serve clients, from those."""
+    received = [event for event in events if event["kind"] == "message" and event["node"] in nodes]
+    internal = [event for event in received if event["src"] in nodes]
+    delays: list[int] = []
+    for arrival in internal or received:
+        sending_step = events[arrival["cause"]]
+        delays.append(arrival["t"] - sending_step["t"])
+    return median_low(delays or [0])
+
+
+def _timeouts(scenario: Scenario, events: Iterable[Event]) -> list[int]:
+    """Return the typical delay of each type of timer that the nodes set."""
+    delays: dict[str, list[int]] = defaultdict(list)
+    nodes = set(scenario.nodes)
+    for event in events:
+        if event["node"] not in nodes or event["t"] < 0:
+            continue
+        for effect in event.get("effects", ()):
+            if "set" in effect:
+                delays[_type_name(effect["set"])].append(effect["after"])
+    # A program's host sets timers of its own, once per node, to boot and initialize it.
+    least = len(nodes) if scenario.kinds.has_programs else 0
+    return [median_low(samples) for samples in delays.values() if len(samples) > least]
+
+
+def _type_name(value: object) -> str:
+    """Return the class of a value in a trace, including that of a value that it wraps."""
+    if not isinstance(value, dict) or "$" not in value:
+        return ""
+    return f"{value['$']} {_type_name(value.get('value'))}" if value["$"] == "Inner" else value["$"]
+
+
+def _recovery(
+    scenario: Scenario, end_us: int, fault_free: Sequence[Event], servers: Sequence[NodeId]
+) -> int:
+    """Fail the busiest node, and return when the others first did what they otherwise do not.
+
+    This finds timeouts that no timer shows, such as those that a program polls for.
+    """
+    at_us = end_us // 3
+    has_programs = scenario.kinds.has_programs
+    sent = Counter(
+        event["src"] for event in fault_free if event["kind"] == "message" and event["t"] < at_us
+    )
+    busiest = max(servers, key=lambda node: sent[node])
+    fault = _failure(scenario, busiest, at_us)
+    others = set(servers) - {busiest}
+    if fault is None or not others:
+        return 0
+
+    def first_steps(events: Iterable[Event]) -> dict[object, Event]:
+        first: dict[object, Event] = {}
+        for event in events:
+            if event["t"] < at_us or event["node"] not in others:
+                continue
+            for effect in event.get("effects", ()):
+                # A program's messages are opaque, so new behaviour shows only in who talks to whom.
+                if has_programs and effect.get("send") in others:
+                    first.setdefault((event["node"], effect["send"]), event)
+                elif not has_programs and ("send" in effect or "observe" in effect):
+                    value = effect.get("observe") or effect.get("value")
+                    first.setdefault(_type_name(value), event)
+        return first
+
+    usual = first_steps(fault_free)
+    _, events_with_fault = _record(scenario, (fault,))
+    after_fault = first_steps(events_with_fault)
+    reaction = next((step for kind, step in after_fault.items() if kind not in usual), None)
+    if reaction is None:
+        return 0
+    start_us = at_us
+    if scenario.release.measures_recovery_from_call:
+        start_us = _noticeable_from_us(busiest, at_us, reaction, fault_free, events_with_fault)
+    recovery_us: int = reaction["t"] - start_us
+    return recovery_us
+
+
+def _noticeable_from_us(
+    failed: NodeId,
+    at_us: int,
+    reaction: Event,
+    fault_free: Sequence[Event],
+    events: Sequence[Event],
+) -> int:
+    """Return from when the others could notice that a node failed at ``at_us``.
+
+    Suppose that a node asks its peers once per call, and gives up after 100 ms. If the next call
+    comes 800 ms after the crash, only the last 100 of the 900 ms are the protocol's. So the time
+    counts from the first call that needs the failed node, provided that the reaction results from
+    a call, or that the failed node was idle until then. A later call does not restart the count,
+    because a lease may be running out while the calls fail.
+    """
+    calls: dict[int, Event] = {}  # by the id of a step, the earliest call that led to it
+    attempts = []  # the steps that send to the failed node
+    for event in events[: reaction["id"] + 1]:
+        if event["t"] < at_us or event["node"] == failed:
+            continue
+        if event["cause"] in calls:
+            calls[event["id"]] = calls[event["cause"]]
+        elif event["kind"] == "operation":
+            calls[event["id"]] = event
+        if any(effect.get("send") == failed for effect in event.get("effects", ())):
+            attempts.append(event)
+    if not calls:
+        return at_us
+    needing = [calls[step["id"]] for step in attempts if step["id"] in calls]
+    call_us: int = min(call["t"] for call in needing or calls.values())
+    was_idle = not any(
+        event["kind"] == "message"
+        and at_us <= event["t"] < call_us
+        and failed in (event["src"], event["node"])
+        and "operation" not in _kinds_of_causes(event, fault_free, at_us)
+        for event in fault_free
+    )
+    return call_us if reaction["id"] in calls or was_idle else at_us
+
+
+def _kinds_of_causes(event: Event, events: Sequence[Event], since_us: int) -> Iterator[str]:
+    """Yield the kind of each event that led to ``event``, back to the time ``since_us``."""
+    while event["cause"] is not None and events[event["cause"]]["t"] >= since_us:
+        event = events[event["cause"]]
+        yield event["kind"]
+
+
+def _failure(scenario: Scenario, node: NodeId, at_us: int) -> Fault | None:
+    """Return a crash of a node, or else its isolation, if the assumptions allow either."""
+    model = fault_model(scenario)
+    target = (Target("node", node),)
+    if model.crashes[node] != "none":
+        return Crash(at_us=at_us, targets=target)
+    if model.allows_loss:
+        return Partition(at_us=at_us, shape="isolate", groups=(target,))
+    return None
+
+
+def _find_leader(scenario: Scenario, fault_free: Cluster, end_us: int) -> tuple[str, bool]:
+    """Return the role at which to aim faults, or "", and whether it stays with its holder."""
+    declared = _leader_role(scenario, fault_free)
+    if declared == "leader" or not scenario.release.finds_leaders_and_bursts_writes:
+        return declared, False
+    holders = _sole_holders(scenario, fault_free)
+    at_us = min(end_us, scenario.duration_us // 3)
+    successors = {
+        role: _successor(scenario, role, node, at_us, may_have_moved=role == declared)
+        for role, node in holders.items()
+    }
+    moving = [role for role, successor in successors.items() if successor is not None]
+    # A backup's role moves too. But its holder succeeds the primary, and not the other way round.
+    highest = [role for role in moving if holders[role] not in successors.values()]
+    if moving:
+        return (highest or moving)[0], False
+    fixed = declared or (next(iter(holders)) if len(holders) == 1 else "")
+    return fixed, bool(fixed)
+
+
+def _sole_holders(scenario: Scenario, cluster: Cluster) -> dict[str, NodeId]:
+    """Return the holder of each role that only one node has, and that a fault can name."""
+    nodes, kinds = cluster.nodes, scenario.kinds
+    roles = {node: role_of(nodes[node].process) for node in scenario.nodes if node in nodes}
+    held = Counter(roles.values())
+    scope = PlanScope(scenario.nodes, None if kinds.has_open_roles else kinds.roles)
+    sole = {
+        role: node
+        for node, role in roles.items()
+        if role and held[role] == 1 and scope.is_valid_role_name(role) and role not in kinds.named
+    }
+    return sole if len(roles) > 2 and len(sole) <= _MAX_SOLE_ROLES else {}
+
+
+def _successor(
+    scenario: Scenario, role: str, holder: NodeId, at_us: int, *, may_have_moved: bool = False
+) -> NodeId | None:
+    """Fail the holder of a role, and return the node that takes the role over, if one does.
+
+    ``holder`` had the role at the end of the run without faults. Another node may have it at
+    ``at_us``, because a lossy link can cause a failover too. With ``may_have_moved``, that node is
+    failed instead.
+    """
+    fault = _failure(scenario, holder, at_us)
+    if fault is None:
+        return None
+    before: list[NodeId] = []  # the holders of the role just before the fault
+    successors: list[NodeId] = []
+
+    def is_done(cluster: Cluster) -> bool:
+        claims = nodes_with_role(cluster, scenario.nodes, role)
+        if cluster.now - cluster.startup.offset_us < at_us:
+            before[:] = claims
+            return False
+        if before != [holder]:  # a role that moves without a failure, such as a token's
+            return True
+        successors.extend(node for node in claims if node != holder)
+        return bool(successors)
+
+    _record(scenario, (fault,), is_done)
+    if may_have_moved and len(before) == 1 and before != [holder]:
+        return _successor(scenario, role, before[0], at_us)
+    return successors[0] if successors else None
+
+
+def _leader_role(scenario: Scenario, cluster: Cluster) -> str:
+    """Return the only declared role that one node has, or ""."""
+    if "leader" in scenario.kinds.logged_roles:  # the pilot may have ended before the election
+        return "leader"
+    if scenario.kinds.infers_leader:
+        return "leader"
+    if "role" in scenario.kinds.watched and "leader" in scenario.kinds.roles:
+        return "leader"
+    nodes = cluster.nodes
+    held = Counter(role_of(nodes[node].process) for node in scenario.nodes if node in nodes)
+    sole = [role for role in scenario.kinds.roles if held[role] == 1]
+    return sole[0] if len(sole) == 1 and held.total() > 2 else ""
+
+
+def _client_kinds(scenario: Scenario, cluster: Cluster) -> frozenset[str]:
+    """Return the kinds of program that record operations, provided that other kinds do not."""
+    kinds = scenario.kinds
+    callers = {operation.node for operation in cluster.history}
+    calling = frozenset(kind.name for kind in kinds if callers.intersection(kind.nodes))
+    return calling if kinds.has_asyncio and len(calling) < len(kinds.each) else frozenset()
+
+
+def _has_tcp_data(events: Iterable[Event]) -> bool:
+    sent = (effect for event in events for effect in event.get("effects", ()) if "send" in effect)
+    return any(_type_name(effect.get("value")) == Tcp.__name__ for effect in sent)
+
+
+def _file_kinds(scenario: Scenario, events: Iterable[Event]) -> frozenset[str]:
+    if not scenario.kinds.has_asyncio:
+        return frozenset()
+    writers = {
+        event["node"]
+        for event in events
+        for effect in event.get("effects", ())
+        if "observe" in effect and _type_name(effect["observe"]) in FILE_OPERATION_NAMES
+    }
+    return frozenset(kind.name for kind in scenario.kinds if writers.intersection(kind.nodes))
