@@ -9,7 +9,7 @@ from docs.api_reference import resolve
 from docs.markup import code_list, inline, table
 from splitbrain.scenarios.checks import contracts
 from splitbrain.scenarios.checks.bundled import CHECK_CONTRACTS
-from splitbrain.scenarios.checks.metrics import METRICS
+from splitbrain.scenarios.checks.measurement.metrics import METRICS
 from splitbrain.sim.check.transactions.anomalies import ANOMALY_DESCRIPTIONS, RULED_OUT_BY
 
 CONTRACT_TITLES = {

@@ -22,7 +22,7 @@ from splitbrain.classroom.lessons.catalogue import lessons
 from splitbrain.protocols.assumptions import Assumptions, assumptions_of
 from splitbrain.protocols.spec import _MISSING, spec_of
 from splitbrain.reproduce.registry import TARGETS
-from splitbrain.scenarios.checks.metrics import METRICS
+from splitbrain.scenarios.checks.measurement.metrics import METRICS
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.loader import groups, read_raw
 from splitbrain.scenarios.process.registry import PROTOCOLS

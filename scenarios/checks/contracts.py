@@ -22,14 +22,14 @@ from splitbrain.protocols.contract import (
     has_role,
     kind_of,
 )
-from splitbrain.scenarios.checks.checker_inputs import (
+from splitbrain.scenarios.checks.inputs.checker_inputs import (
     DETECTOR_NEEDS,
     GOSSIP_DETECTOR_NEEDS,
     detector_names,
     is_bundled,
     only_spreads_data,
 )
-from splitbrain.scenarios.checks.command_inputs import command_needs
+from splitbrain.scenarios.checks.inputs.command_inputs import command_needs
 from splitbrain.sim.check.commit import parse_vote_or_decision
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Result, Unknown, Violated

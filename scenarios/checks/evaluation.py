@@ -12,21 +12,22 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING
 
-from splitbrain.scenarios.checks import recovers, unknown_bounds
-from splitbrain.scenarios.checks.activity_advice import with_activity_advice
+from splitbrain.scenarios.checks import unknown_bounds
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.contracts import evaluate_under
-from splitbrain.scenarios.checks.deadline_advice import (
-    with_deadline_advice,
-    withdraw_if_bound_is_untested,
-)
-from splitbrain.scenarios.checks.deadlines import NamedResults, evaluate_by_either_deadline
 from splitbrain.scenarios.checks.definition import Check, display_name, requires_bound
-from splitbrain.scenarios.checks.failed_operations import with_failures
+from splitbrain.scenarios.checks.inputs.deadlines import NamedResults, evaluate_by_either_deadline
+from splitbrain.scenarios.checks.inputs.failed_operations import with_failures
 from splitbrain.scenarios.checks.needed_nodes import (
     with_crashes_advice,
     with_needs_back_advice,
     withdraw_if_not_owed,
+)
+from splitbrain.scenarios.checks.recovery import recovers
+from splitbrain.scenarios.checks.recovery.activity_advice import with_activity_advice
+from splitbrain.scenarios.checks.recovery.deadline_advice import (
+    with_deadline_advice,
+    withdraw_if_bound_is_untested,
 )
 from splitbrain.scenarios.checks.registry import CHECKS, parameters_with_defaults, watch_keys_of
 from splitbrain.scenarios.checks.search_budget import DEFERRAL, announcing

@@ -14,8 +14,8 @@ from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain._runtime.text import join_with_and
 from splitbrain.protocols.assumptions import declares
 from splitbrain.scenarios.checks.advised_results import with_relaxation
-from splitbrain.scenarios.checks.checker_inputs import crashed_nodes
 from splitbrain.scenarios.checks.declared_checks import is_declared, is_declared_function
+from splitbrain.scenarios.checks.inputs.checker_inputs import crashed_nodes
 from splitbrain.scenarios.runs.fitting_record import is_general_search
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Result, Violated

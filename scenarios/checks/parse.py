@@ -8,9 +8,9 @@ from typing import Any
 
 from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.checks import unknown_bounds
-from splitbrain.scenarios.checks.check_hints import CheckHints
-from splitbrain.scenarios.checks.checker_inputs import declared_detectors
 from splitbrain.scenarios.checks.definition import Check
+from splitbrain.scenarios.checks.hints.check_hints import CheckHints
+from splitbrain.scenarios.checks.inputs.checker_inputs import declared_detectors
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.model import UNKNOWN_BOUND, CheckSpec
 from splitbrain.scenarios.process.class_loading import invariant_of

@@ -5,22 +5,22 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
-from splitbrain.scenarios.checks.bandwidth import BANDWIDTH, BandwidthMeter
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
-from splitbrain.scenarios.checks.checker_inputs import is_bundled
-from splitbrain.scenarios.checks.command_inputs import lacks_watch_keys
+from splitbrain.scenarios.checks.consensus.failovers import COMMIT_MONITOR, CommitMonitor
+from splitbrain.scenarios.checks.consensus.leadership import ROLE_MONITOR, RoleMonitor
+from splitbrain.scenarios.checks.consensus.standings import STANDING_MONITOR, StandingMonitor
 from splitbrain.scenarios.checks.definition import Check, Parameters, display_name, monitor_key
-from splitbrain.scenarios.checks.failovers import COMMIT_MONITOR, CommitMonitor
-from splitbrain.scenarios.checks.leadership import ROLE_MONITOR, RoleMonitor
-from splitbrain.scenarios.checks.rumor_traffic import (
+from splitbrain.scenarios.checks.dissemination.rumor_traffic import (
     RUMOR_TRAFFIC,
     SPREAD_COST,
     RumorTraffic,
     SpreadCost,
 )
+from splitbrain.scenarios.checks.inputs.bandwidth import BANDWIDTH, BandwidthMeter
+from splitbrain.scenarios.checks.inputs.checker_inputs import is_bundled
+from splitbrain.scenarios.checks.inputs.command_inputs import lacks_watch_keys
 from splitbrain.scenarios.checks.search_budget import DEFERRAL, Deferral
-from splitbrain.scenarios.checks.standings import STANDING_MONITOR, StandingMonitor
-from splitbrain.scenarios.checks.user_functions import RunFunction
+from splitbrain.scenarios.checks.user_defined.user_functions import RunFunction
 from splitbrain.scenarios.process.plugins import Registry
 from splitbrain.sim.programs.lifecycle import AppUsage
 

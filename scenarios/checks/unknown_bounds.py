@@ -19,12 +19,12 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from splitbrain.protocols.contract import field_of, kind_of
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
-from splitbrain.scenarios.checks.checker_inputs import down_times, rumor_arrivals
-from splitbrain.scenarios.checks.connectivity import is_steady_loss
-from splitbrain.scenarios.checks.deadlines import NamedResults, stable_from
 from splitbrain.scenarios.checks.definition import Checker, Parameters
-from splitbrain.scenarios.checks.failure_detectors import check_timing, per_detector
-from splitbrain.scenarios.checks.rumors import check_delivery, unlearned_publications
+from splitbrain.scenarios.checks.detectors.failure_detectors import check_timing, per_detector
+from splitbrain.scenarios.checks.dissemination.rumors import check_delivery, unlearned_publications
+from splitbrain.scenarios.checks.inputs.checker_inputs import down_times, rumor_arrivals
+from splitbrain.scenarios.checks.inputs.connectivity import is_steady_loss
+from splitbrain.scenarios.checks.inputs.deadlines import NamedResults, stable_from
 from splitbrain.scenarios.runs.unchecked_logs import UNDECIDED_CATCH_UP
 from splitbrain.sim.check import detectors, gossip
 from splitbrain.sim.check.detector_timing import DETECTION_TIME

@@ -19,7 +19,7 @@ from typing import Any
 
 from splitbrain.protocols.added_options import added_options_in_effect
 from splitbrain.protocols.values import MS
-from splitbrain.scenarios.checks.network_summary import SLOW, total_delay_us
+from splitbrain.scenarios.checks.inputs.network_summary import SLOW, total_delay_us
 from splitbrain.scenarios.checks_auto.activity import format_roughly, longest_bound_us
 from splitbrain.scenarios.checks_auto.conditions import Conditions, planned_end_us
 from splitbrain.scenarios.model import Scenario

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
-from splitbrain.scenarios.checks import recovers
-from splitbrain.scenarios.checks.owed_transactions import decision_timeouts_us
-from splitbrain.scenarios.checks.tolerance import parameters_of
+from splitbrain.scenarios.checks.recovery import recovers
+from splitbrain.scenarios.checks.recovery.tolerance import parameters_of
+from splitbrain.scenarios.checks.transactions.owed_transactions import decision_timeouts_us
 from splitbrain.scenarios.checks_auto.conditions import Conditions
 from splitbrain.scenarios.checks_auto.exclusions import can_be_seen, why_ruled_out
 from splitbrain.scenarios.checks_auto.guarantees import Guarantee

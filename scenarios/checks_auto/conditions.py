@@ -12,7 +12,7 @@ from dataclasses import dataclass, fields, replace
 
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import SECOND, NodeId
-from splitbrain.scenarios.checks.network_summary import (
+from splitbrain.scenarios.checks.inputs.network_summary import (
     MAX_DRIFT_PPM,
     MAX_NODES_WITH_OWN_LINKS,
     Network,

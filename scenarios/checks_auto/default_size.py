@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
-from splitbrain.scenarios.checks.deadline_advice import last_call_us
+from splitbrain.scenarios.checks.recovery.deadline_advice import last_call_us
 from splitbrain.scenarios.checks.rounding import round_up
 from splitbrain.scenarios.checks_auto.conditions import Conditions
 from splitbrain.scenarios.checks_auto.guarantees import Guarantee

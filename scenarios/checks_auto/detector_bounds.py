@@ -19,7 +19,7 @@ from typing import NamedTuple
 
 from splitbrain.protocols.detectors.estimator import Estimator
 from splitbrain.protocols.values import SECOND
-from splitbrain.scenarios.checks.network_summary import Network
+from splitbrain.scenarios.checks.inputs.network_summary import Network
 from splitbrain.scenarios.checks_auto.conditions import (
     RISK,
     Conditions,

@@ -13,7 +13,7 @@ from splitbrain.protocols.detectors.estimator import Estimator
 from splitbrain.protocols.detectors.phi_accrual import PhiAccrual
 from splitbrain.protocols.detectors.timeouts import Deadline, FixedTimeout
 from splitbrain.protocols.values import SECOND
-from splitbrain.scenarios.checks.network_summary import Network
+from splitbrain.scenarios.checks.inputs.network_summary import Network
 from splitbrain.scenarios.checks.rounding import round_up
 from splitbrain.scenarios.checks_auto.conditions import (
     RISK,

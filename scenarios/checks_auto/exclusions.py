@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
-from splitbrain.scenarios.checks.network_summary import MIN_EXCHANGED
+from splitbrain.scenarios.checks.inputs.network_summary import MIN_EXCHANGED
 from splitbrain.scenarios.checks.unknown_bounds import CHECKERS
 from splitbrain.scenarios.checks_auto.conditions import Conditions
 from splitbrain.scenarios.checks_auto.reasons import Reason, all_reasons, first_reason, with_advice

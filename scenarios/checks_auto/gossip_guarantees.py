@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from math import ceil, log
 from typing import Any
 
-from splitbrain.scenarios.checks.network_summary import MIN_EXCHANGED
+from splitbrain.scenarios.checks.inputs.network_summary import MIN_EXCHANGED
 from splitbrain.scenarios.checks_auto.conditions import RISK, Conditions, planned_end_us
 from splitbrain.scenarios.checks_auto.exclusions import can_be_seen, why_ruled_out
 from splitbrain.scenarios.checks_auto.guarantees import (

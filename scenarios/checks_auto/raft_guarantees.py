@@ -8,10 +8,10 @@ from math import ceil, log
 from typing import Any
 
 from splitbrain.protocols.values import SECOND
-from splitbrain.scenarios.checks import raft_timing, recovers
-from splitbrain.scenarios.checks.connectivity import can_last
+from splitbrain.scenarios.checks.inputs.connectivity import can_last
+from splitbrain.scenarios.checks.recovery import raft_timing, recovers
+from splitbrain.scenarios.checks.recovery.tolerance import NONE, parameters_of
 from splitbrain.scenarios.checks.rounding import round_up
-from splitbrain.scenarios.checks.tolerance import NONE, parameters_of
 from splitbrain.scenarios.checks_auto.conditions import RISK, Conditions, planned_end_us
 from splitbrain.scenarios.checks_auto.exclusions import can_be_seen, why_ruled_out
 from splitbrain.scenarios.checks_auto.guarantees import (

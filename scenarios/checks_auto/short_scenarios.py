@@ -15,8 +15,8 @@ from typing import Any
 from splitbrain.protocols.machines import is_read_only
 from splitbrain.scenarios.check_origins import CHECK_ORIGINS, DERIVED, with_origin
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
-from splitbrain.scenarios.checks.deadline_advice import deadline_us
 from splitbrain.scenarios.checks.declared_checks import with_declared_checks
+from splitbrain.scenarios.checks.recovery.deadline_advice import deadline_us
 from splitbrain.scenarios.checks_auto.auto_checks import complete_checks
 from splitbrain.scenarios.checks_auto.client_traffic import CLIENTS
 from splitbrain.scenarios.checks_auto.conditions import Conditions, conditions_of, repeats_until_end

@@ -6,8 +6,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any
 
-from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.contracts import DETECTOR
+from splitbrain.scenarios.checks.recovery import recovers
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.model import CheckSpec
 from splitbrain.sim.check.detector_timing import DETECTION_TIME

@@ -19,8 +19,8 @@ from typing import Any
 from splitbrain._runtime.text import join_with_and, pluralize
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.declared_checks import is_declared
-from splitbrain.scenarios.checks.failed_operations import has_succeeded
-from splitbrain.scenarios.checks.service_limits import is_raft
+from splitbrain.scenarios.checks.inputs.failed_operations import has_succeeded
+from splitbrain.scenarios.checks.recovery.service_limits import is_raft
 from splitbrain.scenarios.model import CheckSpec, Scenario
 from splitbrain.scenarios.nemesis_auto.fault_model import fault_model
 from splitbrain.scenarios.process.class_under_test import under_test

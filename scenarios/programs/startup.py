@@ -18,7 +18,7 @@ import sys
 
 from splitbrain._runtime.platforms import LAST_TESTED_PYTHON
 from splitbrain.protocols.values import SECOND
-from splitbrain.scenarios.checks.checker_inputs import stable_from
+from splitbrain.scenarios.checks.inputs.checker_inputs import stable_from
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.cluster import Cluster

@@ -24,7 +24,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from typing import Literal, TypeVar
 
-from splitbrain.scenarios.checks.service_limits import is_raft
+from splitbrain.scenarios.checks.recovery.service_limits import is_raft
 from splitbrain.scenarios.model import AUTO, ENVIRONMENTS, Scenario
 from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.reading.dealing import dealt, is_fault_free

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any, TypeVar
 
 from splitbrain.protocols.values import NodeId
-from splitbrain.scenarios.checks.metrics import METRICS
+from splitbrain.scenarios.checks.measurement.metrics import METRICS
 from splitbrain.scenarios.process.class_loading import import_object
 from splitbrain.sim.cluster.inbox_limit import InboxLimit
 from splitbrain.sim.links.latency_syntax import parse_latency

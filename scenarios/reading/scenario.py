@@ -17,10 +17,10 @@ from splitbrain.protocols.derived_defaults import fix_defaults
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.check_origins import CHECK_ORIGINS, parse_origins
-from splitbrain.scenarios.checks.activity_hints import activity_hint
-from splitbrain.scenarios.checks.check_hints import CheckHints
+from splitbrain.scenarios.checks.hints.activity_hints import activity_hint
+from splitbrain.scenarios.checks.hints.check_hints import CheckHints
 from splitbrain.scenarios.checks.parse import check_names, parse_checks
-from splitbrain.scenarios.checks.sometimes_assertions import parse_coverage_conditions
+from splitbrain.scenarios.checks.user_defined.sometimes_assertions import parse_coverage_conditions
 from splitbrain.scenarios.model import (
     AUTO,
     ENDS_EARLY,

@@ -11,9 +11,9 @@ from typing import Any, get_args
 from splitbrain.protocols.assumptions import CRASH_MODELS
 from splitbrain.scenarios.checks import unknown_bounds
 from splitbrain.scenarios.checks.definition import Check
-from splitbrain.scenarios.checks.histories import SEQUENTIAL_MODELS
-from splitbrain.scenarios.checks.metrics import METRICS
+from splitbrain.scenarios.checks.measurement.metrics import METRICS
 from splitbrain.scenarios.checks.registry import CHECKS
+from splitbrain.scenarios.checks.stores.histories import SEQUENTIAL_MODELS
 from splitbrain.scenarios.model import AUTO, ENVIRONMENTS, UNKNOWN_BOUND
 from splitbrain.scenarios.process.class_loading import Protocol
 from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS

@@ -19,8 +19,8 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain._runtime.gc_tuning import rare_gc
-from splitbrain.scenarios.checks import recovers, tolerance
 from splitbrain.scenarios.checks.evaluation import evaluate_checks, with_checks
+from splitbrain.scenarios.checks.recovery import recovers, tolerance
 from splitbrain.scenarios.checks.registry import with_deferral
 from splitbrain.scenarios.checks.search_budget import Deferral
 from splitbrain.scenarios.checks.violation_kinds import failures

@@ -33,7 +33,10 @@ from typing import Any, NamedTuple, NoReturn, TypeVar
 
 from splitbrain._runtime.slow_run_notice import slow_run_notice
 from splitbrain.protocols.spec import spec_of
-from splitbrain.scenarios.checks.sometimes_assertions import KEY, activate_coverage_conditions
+from splitbrain.scenarios.checks.user_defined.sometimes_assertions import (
+    KEY,
+    activate_coverage_conditions,
+)
 from splitbrain.scenarios.loader import ScenarioError, scenario_of
 from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.programs.program_runs import note_app_readers

@@ -5,7 +5,8 @@ values, nested and in µs. The measure ``time_without_leader_s`` picks the one t
 question, and gives tables, plots and data frames the same words for it.
 
 This module defines how each measure follows from a family of metrics.
-:mod:`splitbrain.scenarios.checks.run_measures` computes the families that a run's events allow.
+:mod:`splitbrain.scenarios.checks.measurement.run_measures` computes the families that a run's
+events allow.
 """
 
 from __future__ import annotations

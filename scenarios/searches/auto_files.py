@@ -10,8 +10,8 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from pathlib import Path
 
-from splitbrain.scenarios.checks.check_hints import CheckHints
 from splitbrain.scenarios.checks.declared_checks import merged_checks
+from splitbrain.scenarios.checks.hints.check_hints import CheckHints
 from splitbrain.scenarios.checks_auto.reasons import Reason, remark_of
 from splitbrain.scenarios.model import AUTO, ENDS_EARLY, Completion, Omission, Scenario, split_entry
 from splitbrain.scenarios.process.node_kinds import parse_kinds

@@ -8,7 +8,7 @@ from typing import Any
 from splitbrain.protocols.assumptions import needed_kinds
 from splitbrain.protocols.contract import OBSERVATION_ROLES, declaration_of
 from splitbrain.scenarios.checks.declared_checks import declared_in
-from splitbrain.scenarios.checks.suitable import has_field, suitable_checks
+from splitbrain.scenarios.checks.hints.suitable import has_field, suitable_checks
 from splitbrain.scenarios.process.emitted_values import emitted_values
 from splitbrain.scenarios.process.node_kinds import Kinds, parse_kinds
 from splitbrain.scenarios.reading.draw_syntax import DRAWN_CALLS

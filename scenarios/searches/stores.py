@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 
 from splitbrain.protocols.machines import MACHINES
 from splitbrain.protocols.values import SECOND
-from splitbrain.scenarios.checks.failed_operations import has_succeeded, is_refused
+from splitbrain.scenarios.checks.inputs.failed_operations import has_succeeded, is_refused
 from splitbrain.scenarios.model import split_entry
 from splitbrain.scenarios.nemesis_auto.pilot import round_coarsely
 from splitbrain.scenarios.process.machines import supports

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from splitbrain.scenarios.checks.checker_inputs import only_spreads_data
 from splitbrain.scenarios.checks.contracts import DETECTOR
-from splitbrain.scenarios.checks.deadline_advice import deadline_us
+from splitbrain.scenarios.checks.inputs.checker_inputs import only_spreads_data
+from splitbrain.scenarios.checks.recovery.deadline_advice import deadline_us
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.checks.rounding import round_up
 from splitbrain.scenarios.checks_auto.conditions import conditions_of

@@ -10,7 +10,8 @@ from collections.abc import Iterator
 
 from splitbrain._runtime.remarks import Kind, Remark, of_kind
 from splitbrain._runtime.text import join_first, pluralize
-from splitbrain.scenarios.checks.activity_advice import refused_script_warnings
+from splitbrain.scenarios.checks.hints.timing_warnings import short_timeout_warnings
+from splitbrain.scenarios.checks.recovery.activity_advice import refused_script_warnings
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.parameters import start_parameters
 from splitbrain.scenarios.runs.result import RunResult
@@ -19,7 +20,6 @@ from splitbrain.scenarios.setup_advice.ignored_settings import (
     ignored_setting_remarks,
 )
 from splitbrain.scenarios.setup_advice.misleading_settings import misleading_settings
-from splitbrain.scenarios.timing_warnings import short_timeout_warnings
 from splitbrain.sim.faults.nemesis import faults_cut_by_stop
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec
 from splitbrain.sim.reasons import decode_dead_relay

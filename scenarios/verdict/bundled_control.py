@@ -10,9 +10,9 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Self
 
-from splitbrain.scenarios.checks import recovers, tolerance
-from splitbrain.scenarios.checks.rerun_scope import scope_of
-from splitbrain.scenarios.checks.service_limits import final_voter_sets, unusual_settings
+from splitbrain.scenarios.checks.inputs.rerun_scope import scope_of
+from splitbrain.scenarios.checks.recovery import recovers, tolerance
+from splitbrain.scenarios.checks.recovery.service_limits import final_voter_sets, unusual_settings
 from splitbrain.scenarios.model import CheckSpec, ControlFinding, Scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.verdict.conclusion import check_with

@@ -7,9 +7,9 @@ from dataclasses import dataclass
 from functools import cached_property
 
 from splitbrain._runtime.remarks import Remark
-from splitbrain.scenarios.checks.dropped_logs import withdraw_if_log_was_dropped
+from splitbrain.scenarios.checks.consensus.dropped_logs import withdraw_if_log_was_dropped
 from splitbrain.scenarios.checks.evaluation import evaluate_checks
-from splitbrain.scenarios.checks.rerun_scope import scope_of
+from splitbrain.scenarios.checks.inputs.rerun_scope import scope_of
 from splitbrain.scenarios.checks.violation_kinds import error_as_violation
 from splitbrain.scenarios.runs.caveats import Caveat
 from splitbrain.scenarios.runs.result import RunResult

@@ -10,9 +10,9 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from splitbrain.scenarios.checks.deadlines import endless_faults
 from splitbrain.scenarios.checks.declared_checks import is_declared
 from splitbrain.scenarios.checks.definition import display_name
+from splitbrain.scenarios.checks.inputs.deadlines import endless_faults
 from splitbrain.scenarios.checks.rounding import round_up
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.result import RunResult

@@ -9,9 +9,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from splitbrain.protocols.values import NodeId
-from splitbrain.scenarios.checks.connectivity import RELAY, Damage, is_steady_loss, lasting_records
-from splitbrain.scenarios.checks.network_summary import MIN_EXCHANGED, NetworkSummary
-from splitbrain.scenarios.checks.service_limits import is_raft, why_voters_may_differ
+from splitbrain.scenarios.checks.inputs.connectivity import (
+    RELAY,
+    Damage,
+    is_steady_loss,
+    lasting_records,
+)
+from splitbrain.scenarios.checks.inputs.network_summary import MIN_EXCHANGED, NetworkSummary
+from splitbrain.scenarios.checks.recovery.service_limits import is_raft, why_voters_may_differ
 from splitbrain.scenarios.checks.unknown_bounds import has_lasting_loss
 from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.runs.result import RunResult

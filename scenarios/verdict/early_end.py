@@ -21,11 +21,11 @@ from collections.abc import Iterator
 from typing import Self
 
 from splitbrain.protocols.contract import field_of
-from splitbrain.scenarios.checks import recovers
-from splitbrain.scenarios.checks.commit_readings import CommitReadings
-from splitbrain.scenarios.checks.deadlines import stable_from
+from splitbrain.scenarios.checks.consensus.commit_readings import CommitReadings
 from splitbrain.scenarios.checks.evaluation import evaluate_checks, evaluate_only
-from splitbrain.scenarios.checks.failed_operations import has_succeeded
+from splitbrain.scenarios.checks.inputs.deadlines import stable_from
+from splitbrain.scenarios.checks.inputs.failed_operations import has_succeeded
+from splitbrain.scenarios.checks.recovery import recovers
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.model import CheckSpec, Scenario
 from splitbrain.scenarios.process.class_loading import invariant_of, is_bundled_protocol

@@ -23,12 +23,12 @@ from functools import cache, cached_property, partial
 from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain.protocols.values import MINUTE
 from splitbrain.scenarios.check_origins import DERIVED, SEARCH
-from splitbrain.scenarios.checks import recovers, tolerance
 from splitbrain.scenarios.checks.advised_results import with_problem
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.declared_checks import is_declared_function
 from splitbrain.scenarios.checks.evaluation import evaluate_checks
-from splitbrain.scenarios.checks.rerun_scope import scope_of
+from splitbrain.scenarios.checks.inputs.rerun_scope import scope_of
+from splitbrain.scenarios.checks.recovery import recovers, tolerance
 from splitbrain.scenarios.checks.rounding import round_up
 from splitbrain.scenarios.checks.unknown_bounds import bounds_of, calm_from_us
 from splitbrain.scenarios.model import AUTO, CheckSpec, Scenario

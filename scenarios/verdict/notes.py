@@ -12,11 +12,11 @@ from typing import NamedTuple
 
 from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain._runtime.text import pluralize
-from splitbrain.scenarios.checks import recovers, tolerance
-from splitbrain.scenarios.checks.client_queues import answerable_calls
-from splitbrain.scenarios.checks.connectivity import lasting_records
-from splitbrain.scenarios.checks.failed_operations import has_succeeded
-from splitbrain.scenarios.checks.histories import operations_of
+from splitbrain.scenarios.checks.inputs.client_queues import answerable_calls
+from splitbrain.scenarios.checks.inputs.connectivity import lasting_records
+from splitbrain.scenarios.checks.inputs.failed_operations import has_succeeded
+from splitbrain.scenarios.checks.recovery import recovers, tolerance
+from splitbrain.scenarios.checks.stores.histories import operations_of
 from splitbrain.scenarios.runs.caveats import SERVICE_CAVEATS, Caveat
 from splitbrain.scenarios.runs.fitting_record import is_general_search
 from splitbrain.scenarios.runs.idle_faults import idle_fault_caveat

@@ -11,8 +11,8 @@ from __future__ import annotations
 from typing import Self
 
 from splitbrain.scenarios.checks.evaluation import evaluate_only
-from splitbrain.scenarios.checks.failed_operations import has_succeeded
-from splitbrain.scenarios.checks.progress import NAME, suspicious_deadlines
+from splitbrain.scenarios.checks.inputs.failed_operations import has_succeeded
+from splitbrain.scenarios.checks.stores.progress import NAME, suspicious_deadlines
 from splitbrain.scenarios.checks.violation_kinds import error_as_violation
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.verdict.experiment import NEVER_EXTENDED, Experiment, Outcome, is_violated

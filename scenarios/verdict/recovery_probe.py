@@ -31,10 +31,10 @@ from collections import Counter
 from dataclasses import replace
 from typing import ClassVar, Self
 
-from splitbrain.scenarios.checks import recovers, tolerance
 from splitbrain.scenarios.checks.evaluation import evaluate_only
-from splitbrain.scenarios.checks.healing import why_no_client_is_owed_service
-from splitbrain.scenarios.checks.recovery_period import describe_control, name_types
+from splitbrain.scenarios.checks.recovery import recovers, tolerance
+from splitbrain.scenarios.checks.recovery.healing import why_no_client_is_owed_service
+from splitbrain.scenarios.checks.recovery.recovery_period import describe_control, name_types
 from splitbrain.scenarios.checks.violation_kinds import error_as_violation, error_kind
 from splitbrain.scenarios.runs.caveats import Caveat
 from splitbrain.scenarios.runs.result import RunResult

@@ -10,7 +10,7 @@ from __future__ import annotations
 from dataclasses import replace
 from functools import partial
 
-from splitbrain.scenarios.checks.checker_inputs import rumor_arrivals
+from splitbrain.scenarios.checks.inputs.checker_inputs import rumor_arrivals
 from splitbrain.scenarios.checks.unknown_bounds import calm_from_us
 from splitbrain.scenarios.model import CheckSpec, Scenario
 from splitbrain.scenarios.runs.fitting_record import fitting_of

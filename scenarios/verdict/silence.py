@@ -30,20 +30,20 @@ from typing import NamedTuple, Self
 
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
-from splitbrain.scenarios.checks import recovers, tolerance
 from splitbrain.scenarios.checks.advised_results import relaxation, with_relaxation
-from splitbrain.scenarios.checks.connectivity import lasting_records
-from splitbrain.scenarios.checks.failed_operations import has_succeeded
-from splitbrain.scenarios.checks.recovery_period import WITHOUT_CHECK, name_types
-from splitbrain.scenarios.checks.rerun_scope import scope_of
-from splitbrain.scenarios.checks.service_limits import is_raft
-from splitbrain.scenarios.checks.unanswered_calls import (
+from splitbrain.scenarios.checks.inputs.connectivity import lasting_records
+from splitbrain.scenarios.checks.inputs.failed_operations import has_succeeded
+from splitbrain.scenarios.checks.inputs.rerun_scope import scope_of
+from splitbrain.scenarios.checks.inputs.unanswered_calls import (
     always_refused_calls,
     excused_nodes,
     is_answered,
     overdue_calls,
     received_calls,
 )
+from splitbrain.scenarios.checks.recovery import recovers, tolerance
+from splitbrain.scenarios.checks.recovery.recovery_period import WITHOUT_CHECK, name_types
+from splitbrain.scenarios.checks.recovery.service_limits import is_raft
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.class_loading import is_bundled_protocol
 from splitbrain.scenarios.process.class_under_test import under_test

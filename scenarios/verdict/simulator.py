@@ -10,7 +10,7 @@ from contextlib import contextmanager, redirect_stdout
 from dataclasses import dataclass, field, replace
 from typing import Literal, Protocol
 
-from splitbrain.scenarios.checks.rerun_scope import scope_of
+from splitbrain.scenarios.checks.inputs.rerun_scope import scope_of
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.user_methods import MethodCalls
 from splitbrain.scenarios.runs.result import RunResult

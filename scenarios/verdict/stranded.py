@@ -12,10 +12,10 @@ from contextlib import suppress
 from dataclasses import dataclass
 from typing import Literal, NamedTuple, Self
 
-from splitbrain.scenarios.checks import recovers
-from splitbrain.scenarios.checks.client_queues import answerable_calls
-from splitbrain.scenarios.checks.failed_operations import has_succeeded
-from splitbrain.scenarios.checks.recovery_period import background_faults, describe_control
+from splitbrain.scenarios.checks.inputs.client_queues import answerable_calls
+from splitbrain.scenarios.checks.inputs.failed_operations import has_succeeded
+from splitbrain.scenarios.checks.recovery import recovers
+from splitbrain.scenarios.checks.recovery.recovery_period import background_faults, describe_control
 from splitbrain.scenarios.process.client_settings import ClientSettings
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.verdict.conclusion import Conclusion

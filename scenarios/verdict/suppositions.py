@@ -18,9 +18,9 @@ from functools import partial
 from itertools import pairwise
 from typing import NamedTuple, Self
 
-from splitbrain.scenarios.checks import recovers, tolerance
-from splitbrain.scenarios.checks.connectivity import Damage, can_last
-from splitbrain.scenarios.checks.failed_operations import has_succeeded
+from splitbrain.scenarios.checks.inputs.connectivity import Damage, can_last
+from splitbrain.scenarios.checks.inputs.failed_operations import has_succeeded
+from splitbrain.scenarios.checks.recovery import recovers, tolerance
 from splitbrain.scenarios.model import ControlFinding, Scenario
 from splitbrain.scenarios.runs.failed_admin_operations import is_administrative
 from splitbrain.scenarios.runs.result import RunResult

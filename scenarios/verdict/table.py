@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from splitbrain.scenarios.checks.dropped_logs import withdraw_if_log_was_dropped
+from splitbrain.scenarios.checks.consensus.dropped_logs import withdraw_if_log_was_dropped
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.verdict.bound_control import BoundControl, DeadlineControl
 from splitbrain.scenarios.verdict.bundled_control import BundledControl

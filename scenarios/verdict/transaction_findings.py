@@ -7,16 +7,19 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain._runtime.text import join_first, join_with_and
-from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.advised_results import relaxation, with_problem, with_relaxation
-from splitbrain.scenarios.checks.failed_operations import describe_failures
-from splitbrain.scenarios.checks.owed_transactions import OwedTransactions, is_read_only
-from splitbrain.scenarios.checks.recovery_period import TOLERATE_NONE
-from splitbrain.scenarios.checks.resent_messages import Resend
-from splitbrain.scenarios.checks.transaction_names import name_transactions
+from splitbrain.scenarios.checks.hints.timing_warnings import vote_warnings
+from splitbrain.scenarios.checks.inputs.failed_operations import describe_failures
+from splitbrain.scenarios.checks.recovery import recovers
+from splitbrain.scenarios.checks.recovery.recovery_period import TOLERATE_NONE
+from splitbrain.scenarios.checks.transactions.owed_transactions import (
+    OwedTransactions,
+    is_read_only,
+)
+from splitbrain.scenarios.checks.transactions.resent_messages import Resend
+from splitbrain.scenarios.checks.transactions.transaction_names import name_transactions
 from splitbrain.scenarios.runs.fault_entries import name_fault
 from splitbrain.scenarios.runs.result import SERVICE_RESUMES, RunResult
-from splitbrain.scenarios.timing_warnings import vote_warnings
 from splitbrain.sim.check.commit import format_tx_id
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.cluster import OperationRecord

@@ -10,15 +10,16 @@ transaction is then tried until it commits or the bound has passed:
 
 These *late transactions* also read each key, and `atomic-transactions` is evaluated again with
 them, so a committed write that a shard has lost comes to light. If no fault lasts, the nodes must
-then fall silent; see `splitbrain.scenarios.checks.resent_messages`.
+then fall silent; see `splitbrain.scenarios.checks.transactions.resent_messages`.
 
 Most runs pass, so we first merge the transactions into a few large ones. If one of those does not
 commit, that proves nothing, and a copy of the run tries each set of keys by itself.
 
 A single lost message rightly aborts a transaction, so the extension has no loss, and none of the
-delays or slowdowns that never end. `splitbrain.scenarios.checks.owed_transactions` decides which
-keys the other lasting faults excuse. Nothing is demanded with ``service``, ``inbox``, ``bandwidth``
-or ``simpy``, after a restart with other parameters, or while a ``message`` fault is not used up.
+delays or slowdowns that never end. `splitbrain.scenarios.checks.transactions.owed_transactions`
+decides which keys the other lasting faults excuse. Nothing is demanded with ``service``, ``inbox``,
+``bandwidth`` or ``simpy``, after a restart with other parameters, or while a ``message`` fault is
+not used up.
 
 The latency alone may exceed the vote timeout, and a subclass may refuse some transactions by
 design. So there is a violation only if the same transaction commits in new clusters without faults.
@@ -36,20 +37,20 @@ from typing import TYPE_CHECKING, Any, NamedTuple, Self
 
 from splitbrain.protocols.commit.transactions import Transact
 from splitbrain.protocols.values import MINUTE, MS, NodeId
-from splitbrain.scenarios.checks import recovers
-from splitbrain.scenarios.checks.commit import is_read_back
-from splitbrain.scenarios.checks.connectivity import lasting_records
 from splitbrain.scenarios.checks.evaluation import evaluate_check
-from splitbrain.scenarios.checks.failed_operations import has_succeeded
-from splitbrain.scenarios.checks.owed_transactions import (
+from splitbrain.scenarios.checks.inputs.connectivity import lasting_records
+from splitbrain.scenarios.checks.inputs.failed_operations import has_succeeded
+from splitbrain.scenarios.checks.recovery import recovers
+from splitbrain.scenarios.checks.recovery.tolerance import demands_commits
+from splitbrain.scenarios.checks.transactions.commit import is_read_back
+from splitbrain.scenarios.checks.transactions.owed_transactions import (
     Demand,
     OwedTransactions,
     decision_timeouts_us,
     exclusions,
     is_read_only,
 )
-from splitbrain.scenarios.checks.resent_messages import Resend, await_quiescence
-from splitbrain.scenarios.checks.tolerance import demands_commits
+from splitbrain.scenarios.checks.transactions.resent_messages import Resend, await_quiescence
 from splitbrain.scenarios.checks.violation_kinds import error_as_violation
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.caveats import Caveat

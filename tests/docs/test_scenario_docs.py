@@ -10,7 +10,7 @@ import pytest
 
 from splitbrain.protocols.detectors.catalogue import KINDS
 from splitbrain.protocols.machines import COMMANDS
-from splitbrain.scenarios.checks.metrics import METRICS
+from splitbrain.scenarios.checks.measurement.metrics import METRICS
 from splitbrain.scenarios.loader import ScenarioError, from_bytes, from_value
 from splitbrain.scenarios.process.parameters import AUTOMATIC
 from splitbrain.scenarios.reading.overrides import parse_assignment, with_overrides

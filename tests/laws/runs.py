@@ -8,8 +8,8 @@ from hashlib import blake2b
 
 import msgspec
 
-from splitbrain.scenarios.checks.deadlines import stable_from
-from splitbrain.scenarios.checks.recovers import healed_at
+from splitbrain.scenarios.checks.inputs.deadlines import stable_from
+from splitbrain.scenarios.checks.recovery.recovers import healed_at
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.runner import run_scenario

@@ -4,7 +4,7 @@ from itertools import product
 
 import pytest
 
-from splitbrain.scenarios.checks.deadlines import stable_from
+from splitbrain.scenarios.checks.inputs.deadlines import stable_from
 from splitbrain.scenarios.loader import parse_scenario_plan
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.setup_advice.ignored_settings import ignored_settings

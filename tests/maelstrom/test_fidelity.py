@@ -11,7 +11,7 @@ import pytest
 
 from splitbrain.protocols.values import Map
 from splitbrain.report.maelstrom import missing_key_remarks
-from splitbrain.scenarios.checks.maelstrom_isolation import (
+from splitbrain.scenarios.checks.maelstrom_workloads.maelstrom_isolation import (
     check_isolation,
     parse_consistency_models,
 )

@@ -4,7 +4,7 @@ import pytest
 
 import splitbrain as sb
 from splitbrain.report.metrics_brief import brief_metric_lines, describe_transactions
-from splitbrain.scenarios.checks.metrics import _BUNDLED
+from splitbrain.scenarios.checks.measurement.metrics import _BUNDLED
 
 pytestmark = pytest.mark.moderate
 

@@ -5,7 +5,7 @@ from random import Random
 import pytest
 
 import splitbrain as sb
-from splitbrain.scenarios.checks.checker_inputs import down_times
+from splitbrain.scenarios.checks.inputs.checker_inputs import down_times
 
 
 def run_with(faults):

@@ -15,8 +15,8 @@ import pytest
 import splitbrain as sb
 from splitbrain.protocols.consensus.raft.observations import BecameLeader, ConfigurationChanged
 from splitbrain.protocols.consensus.raft.server import RaftServer
-from splitbrain.scenarios.checks import tolerance
-from splitbrain.scenarios.checks.service_limits import unusual_settings
+from splitbrain.scenarios.checks.recovery import tolerance
+from splitbrain.scenarios.checks.recovery.service_limits import unusual_settings
 from splitbrain.scenarios.loader import scenario_of
 from splitbrain.scenarios.reading.drawn_configurations import validating_values_late
 from splitbrain.scenarios.runner import run_scenario

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from splitbrain.scenarios.checks.metrics import METRICS
+from splitbrain.scenarios.checks.measurement.metrics import METRICS
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.loader import library, load, load_scenario
 from splitbrain.scenarios.process.core_protocols import STARTER_PROTOCOLS

@@ -9,7 +9,7 @@ from typing import NamedTuple
 import pytest
 
 import splitbrain as sb
-from splitbrain.scenarios.checks.checker_inputs import stable_from
+from splitbrain.scenarios.checks.inputs.checker_inputs import stable_from
 from tests.servers.conftest import EXAMPLES, FOLDER
 
 

@@ -7,8 +7,8 @@ import pytest
 
 import splitbrain as sb
 from splitbrain.protocols.contract import kind_of
-from splitbrain.scenarios.checks.activity_advice import with_activity_advice
-from splitbrain.scenarios.checks.failed_operations import has_succeeded
+from splitbrain.scenarios.checks.inputs.failed_operations import has_succeeded
+from splitbrain.scenarios.checks.recovery.activity_advice import with_activity_advice
 from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
 from splitbrain.scenarios.reading.yaml import read_yaml
 from splitbrain.scenarios.setup_advice.advice import advice_for

@@ -4,7 +4,7 @@ import pytest
 
 import splitbrain as sb
 from splitbrain.report.campaign import not_tried_lines
-from splitbrain.scenarios.checks.own_liveness import NO_PERMANENT_CRASH
+from splitbrain.scenarios.checks.user_defined.own_liveness import NO_PERMANENT_CRASH
 from splitbrain.scenarios.nemesis_auto.generator import auto_settings
 from tests.testing.pytest_process import run_pytest
 

@@ -6,7 +6,7 @@ from dataclasses import dataclass, field, replace
 from random import Random
 from typing import Any
 
-from splitbrain.scenarios.checks.service_limits import has_short_sessions
+from splitbrain.scenarios.checks.recovery.service_limits import has_short_sessions
 from splitbrain.scenarios.nemesis_auto.load import Load
 from splitbrain.scenarios.nemesis_auto.pilot import Pilot
 from splitbrain.scenarios.nemesis_auto.timeline import (

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from splitbrain.scenarios.checks import recovers
+from splitbrain.scenarios.checks.recovery import recovers
 from splitbrain.scenarios.model import ENVIRONMENTS, split_entry
 from splitbrain.scenarios.reading.setting_paths import Raw
 from splitbrain.sim.check.liveness import PROGRESS

@@ -17,7 +17,7 @@ from splitbrain.protocols.assumptions import declares
 from splitbrain.protocols.clients.messages import Request
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.timing_use import has_timers
-from splitbrain.scenarios.checks.service_limits import has_leases
+from splitbrain.scenarios.checks.recovery.service_limits import has_leases
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.nemesis_auto.fault_model import FaultModel
 from splitbrain.scenarios.nemesis_auto.sampling import Sampler

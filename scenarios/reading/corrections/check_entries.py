@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from splitbrain.scenarios.checks.bound_hints import bound_origin, with_bound_key
+from splitbrain.scenarios.checks.hints.bound_hints import bound_origin, with_bound_key
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.reading.corrections.draft import Draft
 from splitbrain.sim.validation import FieldError, format_flow

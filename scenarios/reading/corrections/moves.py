@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 from typing import Any
 
-from splitbrain.scenarios.checks.check_hints import CheckHints
+from splitbrain.scenarios.checks.hints.check_hints import CheckHints
 from splitbrain.scenarios.checks.parse import is_check_name
 from splitbrain.scenarios.process.parameters import (
     parameter_names,

@@ -7,7 +7,7 @@ from difflib import get_close_matches
 from typing import Any
 
 from splitbrain.protocols.spec import spec_of
-from splitbrain.scenarios.checks.activity_hints import activity_hint
+from splitbrain.scenarios.checks.hints.activity_hints import activity_hint
 from splitbrain.scenarios.process.detectors import misplaced_parameter_hint
 from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.process.parameters import has_custom_parser, parameter_names

@@ -196,7 +196,7 @@ def _check(
     spec = select_model(history, model)
     conditions = NO_FAULTS
     if run is not None:
-        from splitbrain.scenarios.checks import histories, required_results
+        from splitbrain.scenarios.checks.stores import histories, required_results
 
         conditions = histories.conditions_of(run)
         if "eventual" not in names:  # it does not compare the results of updates
@@ -256,7 +256,7 @@ def _convergence_bound(within: int | str | None, history: History) -> tuple[int 
 
 
 def _history_of_run(run: RunResult, model: str | Model | None) -> tuple[History, Model]:
-    from splitbrain.scenarios.checks.histories import model_of, operations_of
+    from splitbrain.scenarios.checks.stores.histories import model_of, operations_of
 
     records = operations_of(run)
     if not isinstance(model, Model):

@@ -15,7 +15,8 @@ from splitbrain._api.importable_names import require_importable
 from splitbrain._api.loading import load
 from splitbrain._user_warnings import warn_user
 from splitbrain.scenarios import runner
-from splitbrain.scenarios.checks.client_queues import warn_of_client_queues
+from splitbrain.scenarios.checks.hints.timing_warnings import timing_warnings
+from splitbrain.scenarios.checks.inputs.client_queues import warn_of_client_queues
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reruns.runtime_choice import run_with_chosen_runtimes
 from splitbrain.scenarios.runs.result import RunResult
@@ -26,7 +27,6 @@ from splitbrain.scenarios.runs.run_directory import (
     runs_folder,
 )
 from splitbrain.scenarios.setup_advice.setup_warnings import setup_remarks
-from splitbrain.scenarios.timing_warnings import timing_warnings
 from splitbrain.scenarios.verdict import name_stranded
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.programs.lifecycle import CannotRun

@@ -100,7 +100,9 @@ def _concurrency(text: str) -> str:
 
 
 def _models(text: str) -> str:
-    from splitbrain.scenarios.checks.maelstrom_isolation import parse_consistency_models
+    from splitbrain.scenarios.checks.maelstrom_workloads.maelstrom_isolation import (
+        parse_consistency_models,
+    )
 
     return parse_consistency_models(text)
 

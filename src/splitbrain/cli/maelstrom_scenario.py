@@ -8,7 +8,7 @@ from typing import Any
 
 from splitbrain._user_warnings import warn_user
 from splitbrain.protocols.values import MS, SECOND
-from splitbrain.scenarios.checks.maelstrom import REGISTERS
+from splitbrain.scenarios.checks.maelstrom_workloads.maelstrom import REGISTERS
 from splitbrain.scenarios.model import AUTO
 from splitbrain.scenarios.traffic.maelstrom.spec import COUNTERS, FINAL_POLLS_US, RECOVERY_US, SETS
 from splitbrain.sim.faults.nemesis_spec import find_kinds_by_name

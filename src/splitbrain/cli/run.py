@@ -425,7 +425,7 @@ def _run_each(scenario: Scenario, seeds: Sequence[int], settings: Settings) -> i
     from splitbrain.cli.failed_run import FailedRun
     from splitbrain.report.client_links import client_links
     from splitbrain.report.seeds_summary import seeds_summary
-    from splitbrain.scenarios.checks.metrics import with_single_run_metrics
+    from splitbrain.scenarios.checks.measurement.metrics import with_single_run_metrics
     from splitbrain.scenarios.checks.violation_kinds import failures
     from splitbrain.scenarios.process.edited_files import edited_file_notes, own_files
     from splitbrain.scenarios.runs.run_directory import check_writable, runs_folder
@@ -535,7 +535,7 @@ def run_one(scenario: Scenario, seed: int, settings: Settings) -> RunResult:
 def _execute(scenario: Scenario, seed: int, settings: Settings) -> RunResult:
     """Run one seed without any rerun. An exception of the protocol is in the run's ``error``."""
     from splitbrain._api.single_run import execute
-    from splitbrain.scenarios.checks.metrics import further_seeds
+    from splitbrain.scenarios.checks.measurement.metrics import further_seeds
     from splitbrain.sim.programs.lifecycle import CannotRun
 
     concrete = scenario.for_seed(seed)  # an invalid draw is an input error, not a stopped run

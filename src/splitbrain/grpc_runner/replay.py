@@ -31,9 +31,9 @@ from splitbrain.grpc_runner.run_log import FaultEvent, RunLog
 from splitbrain.grpc_runner.supported_features import is_lossy, remarks
 from splitbrain.protocols.step import Invoke
 from splitbrain.protocols.values import NodeId
-from splitbrain.scenarios.checks.histories import operations_of
-from splitbrain.scenarios.checks.metrics import measure, with_single_run_metrics
+from splitbrain.scenarios.checks.measurement.metrics import measure, with_single_run_metrics
 from splitbrain.scenarios.checks.registry import attach
+from splitbrain.scenarios.checks.stores.histories import operations_of
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.result import RunResult, header
 from splitbrain.scenarios.verdict import conclude

@@ -37,10 +37,10 @@ from splitbrain.report.remarks import Remarks
 from splitbrain.report.run_summary import without_module
 from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import coloured
-from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.check_names import CheckName
-from splitbrain.scenarios.checks.own_liveness import NO_PERMANENT_CRASH
+from splitbrain.scenarios.checks.recovery import recovers
 from splitbrain.scenarios.checks.registry import CHECKS
+from splitbrain.scenarios.checks.user_defined.own_liveness import NO_PERMANENT_CRASH
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.nemesis_auto.small_clusters import describe_sizes
 from splitbrain.scenarios.reading.draw_syntax import SMALL_CLUSTERS

@@ -32,8 +32,8 @@ from splitbrain.report.run_timeline import timeline
 from splitbrain.report.run_timeline.record import is_cut_short
 from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import coloured, table
-from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.check_names import CheckName
+from splitbrain.scenarios.checks.recovery import recovers
 from splitbrain.scenarios.model import UNKNOWN_BOUND
 from splitbrain.scenarios.reading.environments import describe_environment
 from splitbrain.scenarios.reading.overrides import format_settings

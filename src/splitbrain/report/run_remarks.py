@@ -16,12 +16,12 @@ from splitbrain.report.metrics_brief import describe_transactions
 from splitbrain.report.number_format import duration
 from splitbrain.report.remarks import for_each_node
 from splitbrain.scenarios.checks.check_names import CheckName
-from splitbrain.scenarios.checks.checker_inputs import is_bundled
-from splitbrain.scenarios.checks.commit import in_doubt
 from splitbrain.scenarios.checks.contracts import is_measurable
-from splitbrain.scenarios.checks.failed_operations import has_succeeded
-from splitbrain.scenarios.checks.failure_detectors import describe_unmonitored
-from splitbrain.scenarios.checks.histories import operations_of
+from splitbrain.scenarios.checks.detectors.failure_detectors import describe_unmonitored
+from splitbrain.scenarios.checks.inputs.checker_inputs import is_bundled
+from splitbrain.scenarios.checks.inputs.failed_operations import has_succeeded
+from splitbrain.scenarios.checks.stores.histories import operations_of
+from splitbrain.scenarios.checks.transactions.commit import in_doubt
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.process.edited_files import edited_file_notes, own_files
 from splitbrain.sim.check import commit

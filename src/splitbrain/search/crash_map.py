@@ -29,8 +29,8 @@ from dataclasses import asdict, dataclass, replace
 from hashlib import blake2b
 from typing import Any, Literal, NamedTuple
 
-from splitbrain.scenarios.checks.run_facts import facts_of
-from splitbrain.scenarios.checks.transaction_names import name_transactions
+from splitbrain.scenarios.checks.consensus.run_facts import facts_of
+from splitbrain.scenarios.checks.transactions.transaction_names import name_transactions
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult

@@ -28,8 +28,8 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from splitbrain._runtime.introspection.none_analysis import is_bundled
 from splitbrain._runtime.slow_run_notice import slow_run_notice
 from splitbrain._runtime.watchdog import TimeUp, call_with_timeout
-from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.check_names import CheckName
+from splitbrain.scenarios.checks.recovery import recovers
 from splitbrain.scenarios.checks.violation_kinds import HUNG, failures
 from splitbrain.scenarios.loader import scenario_of
 from splitbrain.scenarios.nemesis_auto.generator import AutoNemesis

@@ -10,8 +10,8 @@ from typing import Any
 
 from splitbrain._runtime.example_tally import Tally, current_tally
 from splitbrain._user_warnings import warn_user
-from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.contracts import DETECTOR
+from splitbrain.scenarios.checks.recovery import recovers
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.loader import from_bytes

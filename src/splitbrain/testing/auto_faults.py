@@ -18,7 +18,7 @@ from typing import NamedTuple
 from hypothesis import strategies as st
 
 from splitbrain._runtime.example_tally import record_not_tried
-from splitbrain.scenarios.checks.own_liveness import NO_PERMANENT_CRASH
+from splitbrain.scenarios.checks.user_defined.own_liveness import NO_PERMANENT_CRASH
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.nemesis_auto.fault_model import fault_model
 from splitbrain.scenarios.nemesis_auto.generator import (

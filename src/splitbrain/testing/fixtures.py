@@ -18,8 +18,8 @@ from splitbrain._runtime import shell
 from splitbrain._runtime.example_tally import record_not_tried
 from splitbrain._runtime.manual import with_manual_paths
 from splitbrain.report.sanitize import printable
-from splitbrain.scenarios.checks.client_queues import warn_of_client_queues
-from splitbrain.scenarios.checks.own_liveness import NO_PERMANENT_CRASH
+from splitbrain.scenarios.checks.inputs.client_queues import warn_of_client_queues
+from splitbrain.scenarios.checks.user_defined.own_liveness import NO_PERMANENT_CRASH
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.loader import read_raw
 from splitbrain.scenarios.model import Scenario

@@ -26,7 +26,7 @@ from hypothesis import strategies as st
 from splitbrain._api.loading import dotted, load_with
 from splitbrain._runtime.error_attribution import RunError
 from splitbrain._runtime.example_tally import OPEN, Origin, Tally, record_not_tried
-from splitbrain.scenarios.checks.own_liveness import NO_PERMANENT_CRASH
+from splitbrain.scenarios.checks.user_defined.own_liveness import NO_PERMANENT_CRASH
 from splitbrain.scenarios.loader import ScenarioError, read_raw
 from splitbrain.scenarios.model import AUTO, ENDS_EARLY, LOSS_UNTIL, Scenario
 from splitbrain.scenarios.nemesis_auto.generator import lacks_permanent_crash

@@ -8,7 +8,7 @@ import pytest
 import splitbrain as sb
 from splitbrain.classroom.live.export import SessionStore
 from splitbrain.classroom.live.session import Session
-from splitbrain.scenarios.checks import recovers
+from splitbrain.scenarios.checks.recovery import recovers
 from splitbrain.scenarios.loader import from_bytes
 from splitbrain.scenarios.runner import run_scenario
 

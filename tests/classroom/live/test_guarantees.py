@@ -12,7 +12,7 @@ from splitbrain.classroom.live.session import Session
 from splitbrain.classroom.site.offline_classroom import TabRoom
 from splitbrain.report.explanation.explainer import explain
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
-from splitbrain.scenarios.checks.guarantees import MAIN_RULES
+from splitbrain.scenarios.checks.hints.guarantees import MAIN_RULES
 from splitbrain.scenarios.checks.violation_kinds import error_as_violation
 from splitbrain.scenarios.loader import from_bytes
 from splitbrain.scenarios.runner import run_scenario

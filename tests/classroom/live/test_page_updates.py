@@ -13,7 +13,7 @@ from splitbrain.classroom.live.playgrounds import PLAYGROUNDS
 from splitbrain.report.run_timeline import states
 from splitbrain.report.run_timeline.narration import narrate
 from splitbrain.report.run_timeline.record import record_run, record_trace
-from splitbrain.scenarios.checks.guarantees import check_so_far
+from splitbrain.scenarios.checks.hints.guarantees import check_so_far
 from splitbrain.sim.validation import FieldError
 from splitbrain.views.viewer import growing_page
 from splitbrain.views.viewer.event_columns import Columns

@@ -8,7 +8,7 @@ import splitbrain as sb
 from splitbrain.report.diagnosis.silence import Past, Sent, mentions
 from splitbrain.report.diagnosis.waits import Wait, explain_wait
 from splitbrain.report.trace_index import LazyEvents
-from splitbrain.scenarios.checks.leadership import ONE_LEADER
+from splitbrain.scenarios.checks.consensus.leadership import ONE_LEADER
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.check.commit import AC1, AC5
 from splitbrain.sim.check.gossip import DELIVERY

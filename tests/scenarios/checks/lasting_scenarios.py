@@ -17,7 +17,7 @@ from collections import Counter
 from random import Random
 
 import splitbrain as sb
-from splitbrain.scenarios.checks import recovers, tolerance
+from splitbrain.scenarios.checks.recovery import recovers, tolerance
 
 SUBCLASS = "tests.scenarios.checks.changed_rafts:DrawsOnceMore"
 CORRECT_CHANGES = [

@@ -9,7 +9,7 @@ import splitbrain as sb
 from splitbrain.protocols.consensus.paxos import PaxosServer, Propose
 from splitbrain.protocols.machines import MACHINES, KeyValueStore, counter, kv, lock
 from splitbrain.protocols.membership.swim import Join, Leave, Swim
-from splitbrain.scenarios.checks.required_results import requiring_results
+from splitbrain.scenarios.checks.stores.required_results import requiring_results
 from splitbrain.sim.check.linearizable import MODELS, analyse_history
 from splitbrain.sim.cluster import OperationRecord
 from splitbrain.sim.history.from_simulation import history_from_records

@@ -20,7 +20,7 @@ from splitbrain.report.metrics import metric_lines
 from splitbrain.report.run_summary import report
 from splitbrain.scenarios.checks.bundled import CHECK_CONTRACTS
 from splitbrain.scenarios.checks.contracts import METRIC_CONTRACTS
-from splitbrain.scenarios.checks.metrics import METRICS
+from splitbrain.scenarios.checks.measurement.metrics import METRICS
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.sim.explore.explorer import explore
 from splitbrain.sim.explore.history_properties import agreement_property, linearizable

@@ -5,7 +5,7 @@ import pytest
 import splitbrain as sb
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.definition import Check
-from splitbrain.scenarios.checks.guarantees import check_so_far
+from splitbrain.scenarios.checks.hints.guarantees import check_so_far
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.loader import ScenarioError
 from splitbrain.sim.check.evidence import Evidence

@@ -7,7 +7,7 @@ from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.protocols.detectors.heartbeat import Expire, PushHeartbeat
 from splitbrain.protocols.detectors.observations import Trust
 from splitbrain.protocols.dissemination.rumor import RumorMongering
-from splitbrain.scenarios.timing_warnings import timing_warnings
+from splitbrain.scenarios.checks.hints.timing_warnings import timing_warnings
 from splitbrain.scenarios.verdict import unmet_guarantees
 from splitbrain.scenarios.verdict.control import Finding
 from splitbrain.testing import check as check_example

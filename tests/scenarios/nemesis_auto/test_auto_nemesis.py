@@ -10,7 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 import splitbrain as sb
-from splitbrain.scenarios.checks.checker_inputs import stable_from
+from splitbrain.scenarios.checks.inputs.checker_inputs import stable_from
 from splitbrain.scenarios.loader import ScenarioError, from_value
 from splitbrain.scenarios.nemesis_auto import generator
 from splitbrain.scenarios.nemesis_auto.departures import departures

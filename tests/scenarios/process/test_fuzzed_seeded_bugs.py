@@ -10,7 +10,7 @@ import pytest
 from splitbrain.protocols.api import Log, volatile
 from splitbrain.protocols.consensus.raft.entries import Entry
 from splitbrain.protocols.consensus.raft.server import RaftServer
-from splitbrain.scenarios.checks.guarantees import check_so_far
+from splitbrain.scenarios.checks.hints.guarantees import check_so_far
 from splitbrain.scenarios.loader import from_value, groups, read_raw
 from splitbrain.scenarios.model import ENVIRONMENTS
 from splitbrain.scenarios.process.seeded_bugs import seeded_bugs_for

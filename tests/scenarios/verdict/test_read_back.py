@@ -9,7 +9,7 @@ import splitbrain as sb
 from splitbrain.protocols.commit.messages import Ack
 from splitbrain.protocols.commit.transactions import Tx
 from splitbrain.protocols.commit.two_phase import TwoPhaseCommit
-from splitbrain.scenarios.checks.resent_messages import await_quiescence
+from splitbrain.scenarios.checks.transactions.resent_messages import await_quiescence
 from splitbrain.scenarios.runner import begin, run_scenario
 
 pytestmark = pytest.mark.moderate

@@ -92,7 +92,7 @@ def test_a_trial_that_needs_both_probes_is_simulated_once(clusters, monkeypatch)
 def test_a_trial_is_violated_by_a_relapse_although_its_other_types_succeed():
     # With this seed, no get follows the fault. Puts succeed for half a second, and then never.
     scenario = {
-        "protocol": "tests.scenarios.checks.test_relapses:Flaky",
+        "protocol": "tests.scenarios.checks.recovery.test_relapses:Flaky",
         "nodes": 1,
         "duration": "3s",
         "parameters": {"up": "500ms", "down": "1000h", "refuses": "writes"},

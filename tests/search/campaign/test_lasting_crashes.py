@@ -4,7 +4,7 @@ import pytest
 
 import splitbrain as sb
 from splitbrain.report.campaign import not_tried_lines
-from splitbrain.scenarios.checks.own_liveness import NO_PERMANENT_CRASH
+from splitbrain.scenarios.checks.user_defined.own_liveness import NO_PERMANENT_CRASH
 from splitbrain.scenarios.reading.yaml import read_yaml
 from tests.scenarios.searches import general_protocols
 

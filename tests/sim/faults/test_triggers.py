@@ -10,7 +10,7 @@ from jsonschema import Draft202012Validator
 
 from splitbrain.grpc_runner import supported_features as supported
 from splitbrain.protocols.values import MS, SECOND
-from splitbrain.scenarios.checks.checker_inputs import stable_from
+from splitbrain.scenarios.checks.inputs.checker_inputs import stable_from
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.errors import ScenarioError

@@ -18,8 +18,8 @@ from splitbrain.protocols.client import ok
 from splitbrain.protocols.contract import kind_of
 from splitbrain.report.explanation.model import MAX_STEPS
 from splitbrain.report.number_format import format_timestamp
-from splitbrain.scenarios.checks.checker_inputs import down_times, stable_from
-from splitbrain.scenarios.checks.user_functions import WitnessedMessage
+from splitbrain.scenarios.checks.inputs.checker_inputs import down_times, stable_from
+from splitbrain.scenarios.checks.user_defined.user_functions import WitnessedMessage
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.check.commit_records import collect_transactions, parse_vote_or_decision
 from splitbrain.sim.check.invariants import ClusterState

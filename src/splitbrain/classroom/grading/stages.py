@@ -35,9 +35,9 @@ from splitbrain.protocols.machines import is_read_only
 from splitbrain.report.explanation.explainer import explain
 from splitbrain.report.number_format import duration
 from splitbrain.scenarios import releases
-from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
-from splitbrain.scenarios.checks.docstrings import without_markup
+from splitbrain.scenarios.checks.recovery import recovers
+from splitbrain.scenarios.checks.user_defined.docstrings import without_markup
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.model import Scenario

@@ -13,7 +13,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from splitbrain.scenarios.checks import recovers
+from splitbrain.scenarios.checks.recovery import recovers
 from splitbrain.scenarios.checks_auto.unbounded_checks import checks_with_bounds
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.model import AUTO, ENDS_EARLY, Scenario

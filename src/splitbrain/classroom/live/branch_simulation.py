@@ -12,7 +12,7 @@ from itertools import takewhile
 
 import msgspec
 
-from splitbrain.scenarios.checks.metrics import measure
+from splitbrain.scenarios.checks.measurement.metrics import measure
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runner import ActiveRun, begin
 from splitbrain.scenarios.runs.result import RunResult

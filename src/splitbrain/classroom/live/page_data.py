@@ -10,7 +10,7 @@ from splitbrain.classroom.live.branch_simulation import BranchRun
 from splitbrain.classroom.live.session import Branch, Session
 from splitbrain.classroom.live.verdicts import LiveVerdict
 from splitbrain.report.run_timeline.record import RunRecord, record_run
-from splitbrain.scenarios.checks.guarantees import check_so_far
+from splitbrain.scenarios.checks.hints.guarantees import check_so_far
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.views.viewer.growing_page import GrowingPage
 from splitbrain.views.viewer.guarantees import Guarantees, guarantees_so_far

@@ -14,7 +14,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from splitbrain.classroom.live.branch_simulation import BranchRun
-from splitbrain.scenarios.checks import recovers
+from splitbrain.scenarios.checks.recovery import recovers
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.class_loading import is_bundled_protocol
 from splitbrain.scenarios.runner import ScenarioSimulator

@@ -50,7 +50,7 @@ from splitbrain.classroom.activity_summary import format_activity
 from splitbrain.classroom.site.protocol_source import editable_copy, source_files
 from splitbrain.classroom.site.sharing import module_name
 from splitbrain.report.run_summary import report
-from splitbrain.scenarios.checks.metrics import further_seeds, measure
+from splitbrain.scenarios.checks.measurement.metrics import further_seeds, measure
 from splitbrain.scenarios.loader import from_bytes, from_value, scenario_of, stored_overrides
 from splitbrain.scenarios.model import AUTO
 from splitbrain.scenarios.reading.errors import ScenarioError

@@ -12,8 +12,8 @@ from splitbrain.grpc_runner.recordings import with_drawn_delays
 from splitbrain.grpc_runner.replay import SAME_STEPS, RealRun
 from splitbrain.protocols.clients.messages import Request, Response
 from splitbrain.protocols.step import Receive, Send, durable_state, recovered
-from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.evaluation import evaluate_checks
+from splitbrain.scenarios.checks.recovery import recovers
 from splitbrain.scenarios.checks.registry import attach
 from splitbrain.scenarios.loader import parse_scenario_plan
 from splitbrain.scenarios.model import Scenario

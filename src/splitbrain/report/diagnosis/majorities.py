@@ -16,8 +16,8 @@ from splitbrain.protocols.contract import declaration_of
 from splitbrain.report.diagnosis.model import Cause
 from splitbrain.report.diagnosis.voters import Voters, voters_in_force
 from splitbrain.report.number_format import format_timestamp
-from splitbrain.scenarios.checks.failed_operations import has_succeeded
-from splitbrain.scenarios.checks.run_facts import facts_of
+from splitbrain.scenarios.checks.consensus.run_facts import facts_of
+from splitbrain.scenarios.checks.inputs.failed_operations import has_succeeded
 from splitbrain.scenarios.runs.failed_admin_operations import is_administrative
 from splitbrain.sim.node_lists import format_nodes
 from splitbrain.sim.reasons import decode_drop_reason

@@ -20,9 +20,9 @@ from splitbrain.report.diagnosis.silence import Past, Sent, mentions
 from splitbrain.report.diagnosis.suspicions import SAMPLED_MESSAGES, explain_suspicion
 from splitbrain.report.diagnosis.waits import Wait, explain_wait
 from splitbrain.report.number_format import format_timestamp
-from splitbrain.scenarios.checks.checker_inputs import rumor_arrivals
-from splitbrain.scenarios.checks.leadership import ONE_LEADER
-from splitbrain.scenarios.checks.transaction_names import name_transactions
+from splitbrain.scenarios.checks.consensus.leadership import ONE_LEADER
+from splitbrain.scenarios.checks.inputs.checker_inputs import rumor_arrivals
+from splitbrain.scenarios.checks.transactions.transaction_names import name_transactions
 from splitbrain.scenarios.runs.initial_states import initial_states
 from splitbrain.sim.check import commit, detector_timing, detectors, gossip
 from splitbrain.sim.check.commit_records import Transaction, collect_transactions, format_tx_id

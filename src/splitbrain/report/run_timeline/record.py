@@ -22,11 +22,19 @@ from splitbrain.report.diagnosis.refusals import find_refusals
 from splitbrain.report.run_timeline.stalls import WriteStall, find_stalls
 from splitbrain.report.run_timeline.states import States, read_states
 from splitbrain.report.run_timeline.values import as_data, revive
-from splitbrain.scenarios.checks.checker_inputs import boot_times, find_missed_crashes, is_bundled
-from splitbrain.scenarios.checks.convergence import compared_field, sharded_field
-from splitbrain.scenarios.checks.leadership import ROLE_MONITOR
-from splitbrain.scenarios.checks.run_facts import facts_of
-from splitbrain.scenarios.checks.standings import STANDING_MONITOR, StandingChange, term_word_of
+from splitbrain.scenarios.checks.consensus.leadership import ROLE_MONITOR
+from splitbrain.scenarios.checks.consensus.run_facts import facts_of
+from splitbrain.scenarios.checks.consensus.standings import (
+    STANDING_MONITOR,
+    StandingChange,
+    term_word_of,
+)
+from splitbrain.scenarios.checks.inputs.checker_inputs import (
+    boot_times,
+    find_missed_crashes,
+    is_bundled,
+)
+from splitbrain.scenarios.checks.stores.convergence import compared_field, sharded_field
 from splitbrain.scenarios.runs.initial_states import initial_states
 from splitbrain.sim import reasons
 from splitbrain.sim.check.convergence import Convergence, ReplicaTrace

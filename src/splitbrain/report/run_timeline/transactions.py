@@ -29,7 +29,7 @@ from splitbrain.report.run_timeline.facts import (
 from splitbrain.report.run_timeline.faults import find_stops
 from splitbrain.report.run_timeline.model import MAX_LINES
 from splitbrain.report.run_timeline.operations import format_call
-from splitbrain.scenarios.checks.transaction_names import TransactionNames
+from splitbrain.scenarios.checks.transactions.transaction_names import TransactionNames
 from splitbrain.sim.check.commit_records import Decision, Doubt, Transaction, format_tx_id
 
 if TYPE_CHECKING:

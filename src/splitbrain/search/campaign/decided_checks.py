@@ -11,8 +11,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
-from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.needed_nodes import NODES_DOWN
+from splitbrain.scenarios.checks.recovery import recovers
 
 if TYPE_CHECKING:
     from splitbrain.sim.campaign.result_store import Row

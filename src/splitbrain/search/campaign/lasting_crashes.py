@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from splitbrain.protocols.assumptions import needed_kinds
-from splitbrain.scenarios.checks import recovers, tolerance
+from splitbrain.scenarios.checks.recovery import recovers, tolerance
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.nemesis_auto.fault_model import fault_model
 from splitbrain.scenarios.nemesis_auto.needs import Needs

@@ -17,7 +17,7 @@ from splitbrain._runtime import hash_seed
 from splitbrain._runtime.gc_tuning import rare_gc
 from splitbrain._runtime.watchdog import TimeUp, call_with_timeout
 from splitbrain._user_warnings import warn_user
-from splitbrain.scenarios.checks.metrics import with_single_run_metrics
+from splitbrain.scenarios.checks.measurement.metrics import with_single_run_metrics
 from splitbrain.scenarios.checks.registry import with_deferral
 from splitbrain.scenarios.checks.search_budget import Deferral
 from splitbrain.scenarios.model import Scenario
@@ -187,8 +187,8 @@ class SeedJob:
             )
 
     def _run(self, scenario: Scenario, seed: int, probe: Probe) -> Row:
-        from splitbrain.scenarios.checks.rumor_traffic import never_stops
-        from splitbrain.scenarios.checks.run_measures import detection_overrun_us
+        from splitbrain.scenarios.checks.dissemination.rumor_traffic import never_stops
+        from splitbrain.scenarios.checks.measurement.run_measures import detection_overrun_us
         from splitbrain.scenarios.runner import run_scenario
         from splitbrain.scenarios.setup_advice.ignored_settings import ignored_settings
         from splitbrain.scenarios.setup_advice.setup_warnings import setup_warnings

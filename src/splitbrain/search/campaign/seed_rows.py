@@ -55,7 +55,7 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime.error_attribution import innermost, is_user_code
 from splitbrain._runtime.watchdog import TimeUp
-from splitbrain.scenarios.checks.client_queues import warn_of_client_queues
+from splitbrain.scenarios.checks.inputs.client_queues import warn_of_client_queues
 from splitbrain.scenarios.checks.violation_kinds import HUNG, error_kind
 from splitbrain.search.campaign.coverage import Probe, faults_of
 from splitbrain.search.campaign.tally import evidence_fields

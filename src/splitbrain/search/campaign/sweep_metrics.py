@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from difflib import get_close_matches
 
 from splitbrain._runtime.text import join_first, pluralize
-from splitbrain.scenarios.checks.metrics import METRICS
+from splitbrain.scenarios.checks.measurement.metrics import METRICS
 from splitbrain.scenarios.runs.measures import (
     DETECTORS,
     MEASURED_FAMILIES,

@@ -21,12 +21,12 @@ from typing import TYPE_CHECKING, Any
 from splitbrain.protocols.commit.transactions import Transact
 from splitbrain.protocols.contract import declaration_of, has_role
 from splitbrain.protocols.values import NodeId
-from splitbrain.scenarios.checks.checker_inputs import is_bundled
-from splitbrain.scenarios.checks.commit import TRANSACTIONS
-from splitbrain.scenarios.checks.convergence import difference, initial_values
 from splitbrain.scenarios.checks.declared_checks import is_declared_function
-from splitbrain.scenarios.checks.histories import model_of
+from splitbrain.scenarios.checks.inputs.checker_inputs import is_bundled
 from splitbrain.scenarios.checks.registry import CHECKS
+from splitbrain.scenarios.checks.stores.convergence import difference, initial_values
+from splitbrain.scenarios.checks.stores.histories import model_of
+from splitbrain.scenarios.checks.transactions.commit import TRANSACTIONS
 from splitbrain.scenarios.process.class_loading import import_object, invariant_of
 from splitbrain.scenarios.runs.failed_admin_operations import is_administrative_class
 from splitbrain.sim.check.linearizable import ModelError

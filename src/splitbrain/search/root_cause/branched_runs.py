@@ -14,9 +14,9 @@ from dataclasses import dataclass, replace
 from splitbrain._runtime.error_attribution import error_location
 from splitbrain._runtime.gc_tuning import rare_gc
 from splitbrain.protocols.api import MS, SECOND
-from splitbrain.scenarios.checks import recovers
-from splitbrain.scenarios.checks.dropped_logs import withdraw_if_log_was_dropped
+from splitbrain.scenarios.checks.consensus.dropped_logs import withdraw_if_log_was_dropped
 from splitbrain.scenarios.checks.evaluation import evaluate_checks
+from splitbrain.scenarios.checks.recovery import recovers
 from splitbrain.scenarios.checks.violation_kinds import error_kind, failures
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runner import ActiveRun, begin, run_scenario

@@ -21,8 +21,8 @@ from splitbrain._runtime.watchdog import TimeUp, call_with_timeout
 from splitbrain.protocols.api import ProtocolError
 from splitbrain.report.explanation.explainer import explain
 from splitbrain.report.explanation.model import Explanation
-from splitbrain.scenarios.checks import recovers
-from splitbrain.scenarios.checks.checker_inputs import boot_times
+from splitbrain.scenarios.checks.inputs.checker_inputs import boot_times
+from splitbrain.scenarios.checks.recovery import recovers
 from splitbrain.scenarios.checks.violation_kinds import current_kind, failures
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.nemesis_auto.departures import departures

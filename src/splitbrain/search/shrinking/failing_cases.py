@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from splitbrain.scenarios.checks import recovers
+from splitbrain.scenarios.checks.recovery import recovers
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.checks_auto.unbounded_checks import checks_with_bounds
 from splitbrain.scenarios.loader import from_value

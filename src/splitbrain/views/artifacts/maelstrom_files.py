@@ -8,13 +8,13 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
-from splitbrain.scenarios.checks.maelstrom import (
+from splitbrain.scenarios.checks.maelstrom_workloads.maelstrom import (
     failure_reason,
     history_of,
     is_register_error,
     workload_of,
 )
-from splitbrain.scenarios.checks.maelstrom_statistics import (
+from splitbrain.scenarios.checks.measurement.maelstrom_statistics import (
     QUANTILES,
     count_messages,
     count_outcomes,

@@ -9,7 +9,7 @@ from splitbrain.report.explanation.violation.witness import Witness, witness_of
 from splitbrain.report.trace_index import LazyEvents
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.definition import display_name
-from splitbrain.scenarios.checks.guarantees import MAIN_RULES, name_guarantee, needs_whole_run
+from splitbrain.scenarios.checks.hints.guarantees import MAIN_RULES, name_guarantee, needs_whole_run
 from splitbrain.scenarios.checks.violation_kinds import failures
 
 if TYPE_CHECKING:

@@ -14,10 +14,10 @@ from typing import Any
 from splitbrain.protocols.canonical import to_json_data
 from splitbrain.protocols.client import Outcome
 from splitbrain.protocols.values import Map
-from splitbrain.scenarios.checks.histories import SEQUENTIAL_MODELS, model_of
 from splitbrain.scenarios.checks.parse import parse_checks
-from splitbrain.scenarios.checks.required_results import requiring_results
 from splitbrain.scenarios.checks.search_budget import announcing
+from splitbrain.scenarios.checks.stores.histories import SEQUENTIAL_MODELS, model_of
+from splitbrain.scenarios.checks.stores.required_results import requiring_results
 from splitbrain.scenarios.model import CheckSpec
 from splitbrain.scenarios.process.class_loading import without_user_imports
 from splitbrain.scenarios.traffic.parse import parse_traffic
@@ -130,7 +130,7 @@ def _check_and_model(
         return None
     for check in checks:
         if check.id == "atomic-transactions":
-            from splitbrain.scenarios.checks.commit import TRANSACTIONS
+            from splitbrain.scenarios.checks.transactions.commit import TRANSACTIONS
 
             return check, TRANSACTIONS
         names = tuple(

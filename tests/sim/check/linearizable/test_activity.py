@@ -6,7 +6,7 @@ import pytest
 
 import splitbrain as sb
 from splitbrain.protocols.values import Map
-from splitbrain.scenarios.checks.histories import consistency_obligations
+from splitbrain.scenarios.checks.stores.histories import consistency_obligations
 from splitbrain.scenarios.checks.violation_kinds import failure_kind
 from splitbrain.sim.check.consistency_models import models_for_history_kind
 from splitbrain.sim.check.linearizable import Model

@@ -4,7 +4,7 @@ import pytest
 
 import splitbrain as sb
 from splitbrain.report.explanation.explainer import explain
-from splitbrain.scenarios.checks.recovers import healed_at
+from splitbrain.scenarios.checks.recovery.recovers import healed_at
 from splitbrain.sim.programs.lifecycle import CannotRun
 from tests.sim.programs.command.watched_scripts import (
     ELECTION,

@@ -12,7 +12,7 @@ from splitbrain.report.diagnosis.majorities import blocks_messages
 from splitbrain.report.diagnosis.violations import explain_refusals, find_causes
 from splitbrain.report.explanation.events.faults import FaultIndex
 from splitbrain.report.explanation.model import with_diagnoses
-from splitbrain.scenarios.checks.checker_inputs import is_bundled
+from splitbrain.scenarios.checks.inputs.checker_inputs import is_bundled
 from splitbrain.scenarios.checks.violation_kinds import failures
 
 if TYPE_CHECKING:

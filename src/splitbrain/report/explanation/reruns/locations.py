@@ -19,7 +19,7 @@ from splitbrain.protocols.spec import spec_of
 from splitbrain.report.explanation.events.facts import own_type, type_name
 from splitbrain.report.explanation.model import Explanation, Location
 from splitbrain.report.explanation.reruns.step_lines import Lines, StepLines, trace_steps
-from splitbrain.scenarios.checks import recovers
+from splitbrain.scenarios.checks.recovery import recovers
 from splitbrain.scenarios.reruns.bounded_reruns import stall_evident_us, stop_when
 from splitbrain.scenarios.reruns.program_reruns import rerun_program
 from splitbrain.sim.programs.lifecycle import AppUsage, AsyncioNode, ProgramNode

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING
 
 from splitbrain.report.explanation.reruns.same_failure import Failure
 from splitbrain.report.explanation.violation.fault_trials import FaultTrials
-from splitbrain.scenarios.checks.connectivity import lasting_records
+from splitbrain.scenarios.checks.inputs.connectivity import lasting_records
 from splitbrain.scenarios.checks.search_budget import has_unfinished_search
 from splitbrain.scenarios.process.command_executables import has_traced_commands
 from splitbrain.scenarios.reruns.bounded_reruns import BoundedReruns, EarlyStop, stall_evident_us

@@ -1,19 +1,20 @@
 """Decides whether a rerun with fewer faults has the failure of the original run.
 
 It must violate the same rule of the same check, by a deadline that starts no earlier (see
-`splitbrain.scenarios.checks.rerun_scope`). Where the rule is about given nodes, these must be the
-same too. Keys, terms and transactions may differ, because removing any fault renumbers them.
+`splitbrain.scenarios.checks.inputs.rerun_scope`). Where the rule is about given nodes, these must
+be the same too. Keys, terms and transactions may differ, because removing any fault renumbers them.
 """
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from splitbrain.scenarios.checks import contracts, recovers
+from splitbrain.scenarios.checks import contracts
 from splitbrain.scenarios.checks.check_names import CheckName
-from splitbrain.scenarios.checks.deadlines import stable_from
+from splitbrain.scenarios.checks.inputs.deadlines import stable_from
+from splitbrain.scenarios.checks.inputs.rerun_scope import WrongOutput, scope_of
+from splitbrain.scenarios.checks.recovery import recovers
 from splitbrain.scenarios.checks.registry import CHECKS
-from splitbrain.scenarios.checks.rerun_scope import WrongOutput, scope_of
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.reruns.bounded_reruns import Recurrence
 from splitbrain.scenarios.verdict.conclusion import Conclusion

@@ -14,8 +14,8 @@ from splitbrain.protocols.step import field_names
 from splitbrain.report.explanation.events.facts import root_field
 from splitbrain.scenarios.checks.bundled import CUSTOM_INVARIANT, RAFT_CLAUSE
 from splitbrain.scenarios.checks.check_names import CheckName
-from splitbrain.scenarios.checks.docstrings import without_markup
 from splitbrain.scenarios.checks.registry import CHECKS
+from splitbrain.scenarios.checks.user_defined.docstrings import without_markup
 from splitbrain.scenarios.checks.violation_kinds import HUNG
 from splitbrain.scenarios.process.class_loading import without_user_imports
 from splitbrain.sim.validation import FieldError

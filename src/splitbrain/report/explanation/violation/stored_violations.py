@@ -15,8 +15,8 @@ from splitbrain.protocols.values import Map
 from splitbrain.report.explanation.violation.operations import narrow
 from splitbrain.report.trace_index import LazyEvents
 from splitbrain.scenarios.checks.check_names import CheckName
-from splitbrain.scenarios.checks.commit import TRANSACTIONS
 from splitbrain.scenarios.checks.registry import CHECKS
+from splitbrain.scenarios.checks.transactions.commit import TRANSACTIONS
 from splitbrain.scenarios.traffic.maelstrom.spec import SETS
 from splitbrain.sim.check.consistency_models import models_for_history_kind
 from splitbrain.sim.check.evidence import Evidence

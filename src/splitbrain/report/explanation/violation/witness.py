@@ -27,8 +27,11 @@ from splitbrain.report.explanation.violation.stored_violations import StoredChec
 from splitbrain.report.run_timeline.record import RunRecord, record_run
 from splitbrain.report.trace_index import LazyEvents
 from splitbrain.scenarios.checks.check_names import CheckName
-from splitbrain.scenarios.checks.histories import operations_of
-from splitbrain.scenarios.checks.transaction_names import TransactionNames, name_transactions
+from splitbrain.scenarios.checks.stores.histories import operations_of
+from splitbrain.scenarios.checks.transactions.transaction_names import (
+    TransactionNames,
+    name_transactions,
+)
 from splitbrain.scenarios.checks.violation_kinds import HUNG, failure_kind
 from splitbrain.sim.check.evidence import format_trace_value, to_trace_form
 from splitbrain.sim.cluster.outbox import DiskWait, DiskWaits

@@ -16,8 +16,8 @@ from splitbrain.report.explanation.reruns.departures.shadow import (
     TakingOver,
 )
 from splitbrain.report.explanation.reruns.same_failure import Failure
-from splitbrain.scenarios.checks import recovers
 from splitbrain.scenarios.checks.check_names import CheckName
+from splitbrain.scenarios.checks.recovery import recovers
 from splitbrain.scenarios.checks.search_budget import has_unfinished_search
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.process.user_methods import method_labels, methods_called

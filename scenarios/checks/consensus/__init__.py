@@ -1,0 +1,1 @@
+"""The checks and metrics of leaders and replicated logs."""

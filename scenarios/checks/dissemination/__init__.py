@@ -1,0 +1,1 @@
+"""The checks and metrics of gossip and broadcast."""

@@ -1,0 +1,1 @@
+"""The metrics that a scenario can request, and the measures that every run has."""

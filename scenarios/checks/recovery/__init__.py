@@ -1,0 +1,1 @@
+"""The check ``recovers``: when service is owed, and whether it came."""

@@ -1,0 +1,255 @@
+"""Decides whether Raft's timeouts suit the network and the disks.
+
+Suppose that the election timeout is 150 to 300 ms, the heartbeat interval is 50 ms, and every link
+has the same constant latency. At 10 ms we can say how soon three servers elect a leader. At 50 ms
+we cannot, but they certainly serve within a minute. At 100 ms a vote returns too late for a third
+of the candidates. So there are four levels, from the strictest to the most lenient:
+
+``bounded`` (`why_not_bounded`; up to 25 ms in this case)
+    Even the slowest messages leave time for an election, and split votes are rare. Otherwise
+    ``checks: auto`` derives no time bound.
+``timely`` (`why_not_timely`; below 75 ms)
+    The usual messages do, despite some loss. Otherwise ``recovers`` demands service under a lasting
+    fault only if a control serves.
+``stable`` (`is_stable`; below 75 ms too, but whatever the heartbeats, the loss and the faults)
+    A usual round trip is below the shortest timeout. Otherwise a leader is kept only by luck, and
+    no service is owed even after the faults.
+``workable`` (`why_not_workable`; up to 75 ms)
+    The median round trip does not exceed the shortest timeout. Otherwise the run gets a warning.
+
+The first three protect a correct Raft from a false violation, so they assume the worst link. The
+last one states a fact about the user's scenario, so it looks at each candidate's own links.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from math import ceil
+from typing import TYPE_CHECKING, NamedTuple
+
+from splitbrain._runtime.remarks import Kind, Remark
+from splitbrain.scenarios.checks.inputs.network_summary import (
+    TYPICAL,
+    round_trips_us,
+    total_delay_us,
+)
+from splitbrain.scenarios.checks.rounding import round_up, two_digits
+from splitbrain.scenarios.runs.fault_entries import name_fault
+from splitbrain.sim.faults import faults as f
+from splitbrain.sim.units import format_duration
+
+if TYPE_CHECKING:
+    from splitbrain.protocols.consensus.raft.options import RaftOptions
+    from splitbrain.protocols.values import NodeId
+    from splitbrain.scenarios.checks.inputs.network_summary import Network, NetworkSummary
+    from splitbrain.scenarios.runs.result import RunResult
+    from splitbrain.sim.faults.records import FaultRecord
+    from splitbrain.sim.topology.topology import Topology
+
+BOUNDED_DELAYS = 4
+"""How many delays must fit between a heartbeat interval and the shortest election timeout."""
+_NEGLIGIBLE_LOSS = 0.02
+_MIN_ELECTIONS = 20  # that must fit into the time bound
+
+
+# -- bounded --------------------------------------------------------------------------------------
+
+
+class Misfit(NamedTuple):
+    """Why no time bound is known, and the election timeouts that would give one."""
+
+    circumstance: str
+    timeouts: str
+
+
+def rival_share(options: RaftOptions, network: Network) -> float:
+    """Return the probability that one other server stands for election at the same time."""
+    shortest_us, longest_us = options.election_timeout_us
+    return _rivalry_us(network) / max(1, longest_us - shortest_us)
+
+
+def _rivalry_us(network: Network) -> int:
+    # A rival can time out until the candidate's request for votes arrives, after any pre-vote.
+    return 3 * max(1, network.slowest_us)
+
+
+def why_not_bounded(options: RaftOptions, network: Network, n_nodes: int) -> Misfit | None:
+    """Return why elections may fail too often for a time bound, or None if they do not."""
+    shortest_us, _ = options.election_timeout_us
+    # Ongaro's dissertation, §3.9: a broadcast must take far less than an election timeout.
+    needed_us = options.heartbeat_us + BOUNDED_DELAYS * network.slowest_us
+    max_share = min(0.5, 3 / n_nodes)
+    if needed_us > shortest_us:
+        circumstance = "for so short an election timeout at this latency"
+        shortest_us = round_up(needed_us, digits=2)
+    elif rival_share(options, network) > max_share:
+        circumstance = "if split votes are as likely as at this latency"
+    else:
+        return None
+    spread_us = ceil(_rivalry_us(network) / max_share)
+    if spread_us <= shortest_us:  # the range that `why_not_workable` suggests is wide enough
+        return Misfit(circumstance, _usual_range(shortest_us))
+    longest_us = round_up(shortest_us + spread_us, digits=2)
+    return Misfit(circumstance, _format_range(shortest_us, longest_us))
+
+
+# -- timely ---------------------------------------------------------------------------------------
+
+
+def why_not_timely(options: RaftOptions, network: NetworkSummary, bound_us: int) -> Iterator[str]:
+    """Yield why a correct Raft may need more than ``bound_us`` to keep a leader and serve."""
+    shortest_us, longest_us = options.election_timeout_us
+    delay_us, loss = network.pace
+    if max(options.heartbeat_us + delay_us, 2 * delay_us + options.batch_us) >= shortest_us:
+        yield "the election timeout is too short for this latency"
+    if loss > _NEGLIGIBLE_LOSS and 2 * options.heartbeat_us + delay_us >= shortest_us:
+        yield "one lost heartbeat can depose a leader"
+    if 4 * (longest_us - shortest_us) < max(2, delay_us) * len(network.scenario.nodes):
+        yield "the election timeouts are too close together to avoid split votes at this latency"
+    if _MIN_ELECTIONS * longest_us > bound_us:
+        yield "the run is too short for this election timeout"
+
+
+# -- stable ---------------------------------------------------------------------------------------
+
+
+def is_stable(options: RaftOptions, network: NetworkSummary) -> bool:
+    """Return whether a vote usually comes back before any election timeout can expire."""
+    shortest_us, _ = options.election_timeout_us
+    return 2 * network.pace.delay_us < shortest_us
+
+
+# -- workable -------------------------------------------------------------------------------------
+
+
+class Timers(NamedTuple):
+    """A node's range of election timeouts, and its heartbeat interval. It may run any Raft."""
+
+    shortest_us: int
+    longest_us: int
+    heartbeat_us: int
+
+
+class _Flaw(NamedTuple):
+    """Why elections time out, and the lower end of an election timeout that would work."""
+
+    why: str
+    cure_us: int
+
+    @property
+    def warning(self) -> Remark:
+        remedy = {"election_timeout": _usual_range(self.cure_us)}
+        return Remark(self.why, Kind.OBSTACLE, remedy=remedy)
+
+
+def why_not_workable(timers: Mapping[NodeId, Timers], topology: Topology) -> Iterator[Remark]:
+    """Yield a warning for each reason why elections fail without any fault.
+
+    The first has the remedy that cures them all.
+    """
+    flaws = sorted(_flaws(timers, topology), key=lambda flaw: -flaw.cure_us)
+    return (flaw.warning for flaw in flaws)
+
+
+def _flaws(timers: Mapping[NodeId, Timers], topology: Topology) -> Iterator[_Flaw]:
+    if len(timers) < 2:
+        return
+    shortest_us = min(one.shortest_us for one in timers.values())
+    if all(one.shortest_us == one.longest_us == shortest_us for one in timers.values()):
+        why = (
+            f"election_timeout ({format_duration(shortest_us)}) has no range, so nodes stand for "
+            "election together and split the vote"
+        )
+        yield _Flaw(why, shortest_us)
+    heartbeat_us = max(one.heartbeat_us for one in timers.values())
+    if heartbeat_us > shortest_us:
+        why = (
+            f"heartbeat ({format_duration(heartbeat_us)}) exceeds the shortest "
+            f"election_timeout ({format_duration(shortest_us)}), so followers give up a live leader"
+        )
+        yield _Flaw(why, 5 * heartbeat_us)
+    trip_us = max(_times_to_majority_us([*timers], topology), default=0)
+    if trip_us > shortest_us:
+        yield _late_votes("the round trip", trip_us, shortest_us)
+
+
+def why_not_workable_when_slowed(
+    timers: Mapping[NodeId, Timers], run: RunResult
+) -> Iterator[Remark]:
+    """Yield a warning if votes are too late because of the disks, or of faults that never end.
+
+    Raft is meant to tolerate a slow minority, so the votes must be too late for every candidate.
+    """
+    scenario = run.scenario
+    voters = [*timers]
+    lasting = [record for record in run.fault_records if _slows_for_good(record)]
+    if len(voters) < 2 or not (lasting or scenario.disk_sync):
+        return
+    shortest_us = min(one.shortest_us for one in timers.values())
+    if max(_times_to_majority_us(voters, scenario.topology), default=0) > shortest_us:
+        return  # `why_not_workable` warns of that
+    sync_us = total_delay_us((scenario.disk_sync,), TYPICAL) if scenario.disk_sync else 0
+
+    def time_to_votes_us(faults: Sequence[FaultRecord]) -> int:
+        return min(_times_to_majority_us(voters, scenario.topology, sync_us, faults), default=0)
+
+    if (votes_us := two_digits(time_to_votes_us(lasting))) <= shortest_us:
+        return
+    # Name the fault from which on elections fail, or the disks if they fail from the start.
+    cause = "with this `disk.sync`"
+    lasting.sort(key=lambda record: record.began_us)
+    for position, record in enumerate(lasting):
+        if two_digits(time_to_votes_us(lasting[:position])) <= shortest_us:
+            cause = f"after {name_fault(record.fault)}, which never ends"
+    yield _late_votes(f"{cause}, the time to collect votes", votes_us, shortest_us).warning
+
+
+def _slows_for_good(record: FaultRecord) -> bool:
+    is_lasting = record.acted and record.fault.is_background and record.ended_us is None
+    return is_lasting and isinstance(record.fault, f.Link | f.Disk)
+
+
+def _times_to_majority_us(
+    voters: Sequence[NodeId],
+    topology: Topology,
+    sync_us: int = 0,
+    faults: Sequence[FaultRecord] = (),
+) -> Iterator[int]:
+    """Yield the typical time in which each candidate hears from a majority, if it can."""
+    votes_needed = len(voters) // 2  # besides the candidate's own
+    for candidate in voters:
+        # Both nodes store their vote before they send, and the candidate's timer runs meanwhile.
+        times_us = sorted(
+            trip_us + 2 * sync_us + sum(_added_us(fault, candidate, voter) for fault in faults)
+            for voter in voters
+            for trip_us in round_trips_us(candidate, [voter], topology, TYPICAL)
+        )
+        if len(times_us) >= votes_needed:
+            yield times_us[votes_needed - 1]
+
+
+def _added_us(record: FaultRecord, candidate: NodeId, voter: NodeId) -> int:
+    """Return by how much a fault typically delays a request for a vote and its answer."""
+    fault = record.fault
+    usage = record.usage
+    if isinstance(fault, f.Disk):
+        return fault.delay_us * sum(node in usage.targets for node in (candidate, voter))
+    assert isinstance(fault, f.Link)
+    n_delayed = usage.cuts(candidate, voter) + usage.cuts(voter, candidate)
+    return n_delayed * (fault.delay_us + fault.jitter_us // 2)
+
+
+def _late_votes(subject: str, votes_us: int, shortest_us: int) -> _Flaw:
+    why = (
+        f"{subject} ({format_duration(votes_us)}) exceeds the shortest election_timeout "
+        f"({format_duration(shortest_us)}), so elections time out before the votes arrive"
+    )
+    return _Flaw(why, 5 * votes_us)
+
+
+def _usual_range(shortest_us: int) -> str:
+    return _format_range(shortest_us, 2 * shortest_us)
+
+
+def _format_range(shortest_us: int, longest_us: int) -> str:
+    return f"{format_duration(shortest_us)}..{format_duration(longest_us)}"

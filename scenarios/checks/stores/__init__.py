@@ -1,0 +1,1 @@
+"""The checks of clients' histories and of replicas' final values."""

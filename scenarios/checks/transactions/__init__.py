@@ -1,0 +1,1 @@
+"""The checks and metrics of atomic commit and isolation."""

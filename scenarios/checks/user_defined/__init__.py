@@ -1,0 +1,1 @@
+"""Adapts the functions, models and properties that users write to checks and metrics."""
