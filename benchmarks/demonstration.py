@@ -68,7 +68,7 @@ class Lecture:
         self.values = itertools.count(1)
 
     def leaders(self) -> list[str]:
-        from splitbrain.cli.cluster_common import statuses
+        from splitbrain.cli.real_cluster.cluster_common import statuses
 
         nodes = statuses(self.served.cluster)
         return [node for node, one in nodes.items() if one.get("role") == "leader"]

@@ -177,7 +177,7 @@ def lose(cluster: PersistentCluster, number: int, copy: Path, history: list[Call
 
 def cycles(count: int, directory: Path) -> CycleResults:
     """Run ``count`` data-loss cycles under client load, and check the history."""
-    from splitbrain.cli.cluster_start import start
+    from splitbrain.cli.real_cluster.cluster_start import start
     from splitbrain.grpc_demo.persistent_cluster import PersistentCluster
     from splitbrain.sim.check.linearizable.checker import check
     from splitbrain.sim.history.from_simulation import history_from_records

@@ -305,7 +305,7 @@ def lesson(browser: Any, name: str, folder: Path) -> Path:
 def lab(browser: Any, folder: Path) -> Path:
     """Capture the browser lab's first screen, which needs no Python runtime."""
     from splitbrain.classroom.site import build
-    from splitbrain.cli.site import example_item
+    from splitbrain.cli.classroom.site import example_item
 
     file, path = folder / "lab.html", folder / "site.png"
     file.write_text(build.page([*build.items(), example_item()], [], ""), encoding="utf-8")

@@ -12,7 +12,7 @@ import pytest
 
 from splitbrain.classroom.site.build import items, site
 from splitbrain.classroom.site.pyodide_runtime import MissingRuntime, load_runtime
-from splitbrain.cli.site import example_item
+from splitbrain.cli.classroom.site import example_item
 from tests.browser.conftest import until as _until
 
 until = partial(_until, limit_s=120)

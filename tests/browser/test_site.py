@@ -24,7 +24,7 @@ from splitbrain.classroom.site import build
 from splitbrain.classroom.site.build import items
 from splitbrain.classroom.site.sharing import read_shared_run
 from splitbrain.cli import main
-from splitbrain.cli.site import example_item
+from splitbrain.cli.classroom.site import example_item
 from splitbrain.scenarios.loader import from_bytes, load
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.code_shipping import install_sources

@@ -17,11 +17,11 @@ from typing import Any
 import pytest
 from cryptography.x509 import load_pem_x509_certificate
 
-from splitbrain.cli import cluster_kv as cluster_data
-from splitbrain.cli import cluster_members, cluster_start
-from splitbrain.cli.cluster_common import with_client
-from splitbrain.cli.cluster_members import IndeterminateError, RetryableError
 from splitbrain.cli.error_handling import CommandError
+from splitbrain.cli.real_cluster import cluster_kv as cluster_data
+from splitbrain.cli.real_cluster import cluster_members, cluster_start
+from splitbrain.cli.real_cluster.cluster_common import with_client
+from splitbrain.cli.real_cluster.cluster_members import IndeterminateError, RetryableError
 from splitbrain.grpc_demo import persistent_cluster
 from splitbrain.grpc_demo.disk.atomic_files import lock_directory, lock_holder
 from splitbrain.grpc_demo.persistent_cluster import SCHEMA, PersistentCluster

@@ -10,9 +10,9 @@ import time
 
 import pytest
 
-from splitbrain.cli import cluster_faults
-from splitbrain.cli.cluster_common import followed_leader, with_client
-from splitbrain.cli.cluster_faults import fault_lines, faults_in_force
+from splitbrain.cli.real_cluster import cluster_faults
+from splitbrain.cli.real_cluster.cluster_common import followed_leader, with_client
+from splitbrain.cli.real_cluster.cluster_faults import fault_lines, faults_in_force
 from splitbrain.grpc_demo import certificates
 from splitbrain.grpc_demo.credentials import CLIENT, NODE
 from splitbrain.grpc_demo.persistent_cluster import PersistentCluster

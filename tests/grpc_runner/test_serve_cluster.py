@@ -11,7 +11,7 @@ from contextlib import contextmanager
 
 import pytest
 
-from splitbrain.cli.serve_actions import ClusterActions
+from splitbrain.cli.real_cluster.serve_actions import ClusterActions
 from splitbrain.grpc_demo.disk.atomic_files import lock_directory
 from splitbrain.grpc_demo.persistent_cluster import PersistentCluster, process_state
 from splitbrain.grpc_demo.persistent_cluster.janitor import kill_nodes

@@ -12,8 +12,8 @@ from typing import Any
 import pytest
 
 from splitbrain.cli import progress
-from splitbrain.cli.calibrate import machine_table
-from splitbrain.cli.compare import explain_row
+from splitbrain.cli.real_cluster.calibrate import machine_table
+from splitbrain.cli.real_cluster.compare import explain_row
 from splitbrain.grpc_runner import simulator_comparison as comparison
 from splitbrain.grpc_runner.calibration import Machine, read_machine
 from splitbrain.grpc_runner.measured_latencies import Timings

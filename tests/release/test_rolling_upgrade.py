@@ -18,7 +18,7 @@ import grpc
 import pytest
 
 import splitbrain as sb
-from splitbrain.cli.cluster_common import statuses, with_client
+from splitbrain.cli.real_cluster.cluster_common import statuses, with_client
 from splitbrain.grpc_demo.persistent_cluster import PersistentCluster
 from splitbrain.grpc_demo.protos.splitbrain.v1.admin_pb2 import (
     SetPeerRequest,

@@ -80,6 +80,11 @@ SECTIONS = {
 """The sections of ``--help --all``, each with its commands and their summaries."""
 COMMANDS = {name: summary for section in SECTIONS.values() for name, summary in section.items()}
 """All commands and their summaries. Each has a module of its name that defines `command`."""
+_PACKAGES = {
+    **dict.fromkeys(SECTIONS["Run on real processes"], "splitbrain.cli.real_cluster"),
+    **dict.fromkeys(SECTIONS["Teach and learn"], "splitbrain.cli.classroom"),
+    "maelstrom": "splitbrain.cli.maelstrom_command",
+}
 FEATURED = (
     "list",
     "new",
@@ -132,7 +137,8 @@ class SplitbrainGroup(click.Group):
         name = ALIASES.get(cmd_name, cmd_name)
         if name not in COMMANDS:
             return None
-        command: click.Command = import_module(f"splitbrain.cli.{name.replace('-', '_')}").command
+        package = _PACKAGES.get(name, "splitbrain.cli")
+        command: click.Command = import_module(f"{package}.{name.replace('-', '_')}").command
         command.name = name
         return command
 

@@ -97,7 +97,7 @@ def serve(tmp_path, monkeypatch):
                 server.shutdown()
                 server.server_close()
 
-        monkeypatch.setattr("splitbrain.cli.serve._until_stopped", until_taught)
+        monkeypatch.setattr("splitbrain.cli.classroom.serve._until_stopped", until_taught)
         return CliRunner().invoke(main, ["serve", *words], catch_exceptions=False)
 
     return run

@@ -10,7 +10,7 @@ import splitbrain as sb
 from splitbrain.classroom.live.export import SessionStore
 from splitbrain.classroom.live.playgrounds import PLAYGROUNDS
 from splitbrain.classroom.live.session import Session
-from splitbrain.cli.serve import _playground
+from splitbrain.cli.classroom.serve import _playground
 from splitbrain.scenarios.loader import load
 from splitbrain.scenarios.process.core_protocols import STARTER_PROTOCOLS
 from splitbrain.scenarios.reading.errors import ScenarioError

@@ -23,8 +23,8 @@ from splitbrain.classroom.live.export import SessionStore
 from splitbrain.classroom.live.server import MAX_BYTES, Server
 from splitbrain.classroom.live.session import Session
 from splitbrain.classroom.live.shared_session import Room
+from splitbrain.cli.classroom.serve import _lock_session, _open_in_browser
 from splitbrain.cli.error_handling import CommandError
-from splitbrain.cli.serve import _lock_session, _open_in_browser
 from splitbrain.protocols.api import SECOND
 from splitbrain.scenarios.loader import from_bytes, from_value, load
 from splitbrain.scenarios.runner import run_scenario

@@ -7,7 +7,7 @@ import pytest
 import splitbrain as sb
 from splitbrain.classroom.live.export import SessionStore
 from splitbrain.classroom.live.session import Session
-from splitbrain.cli.serve import _resume_session
+from splitbrain.cli.classroom.serve import _resume_session
 from splitbrain.scenarios.releases import CURRENT
 
 pytestmark = pytest.mark.moderate

@@ -6,7 +6,7 @@ import pytest
 
 from splitbrain.classroom.site import browser_backend
 from splitbrain.classroom.site.browser_backend import Lab, load_user_scenario
-from splitbrain.cli.site import example_item
+from splitbrain.cli.classroom.site import example_item
 from splitbrain.scenarios.runner import run_scenario
 
 pytestmark = pytest.mark.moderate

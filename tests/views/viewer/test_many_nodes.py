@@ -6,7 +6,8 @@ import pytest
 from click.testing import CliRunner
 
 import splitbrain as sb
-from splitbrain.cli import main, serve
+from splitbrain.cli import main
+from splitbrain.cli.classroom import serve
 from splitbrain.views.viewer.page_data import page_data
 
 pytestmark = pytest.mark.moderate

@@ -18,10 +18,10 @@ from splitbrain._runtime.shell import quote
 from splitbrain.classroom.live.cluster_room import ClusterRoom
 from splitbrain.classroom.live.playgrounds import PLAYGROUNDS
 from splitbrain.cli.closed_terminal import on_hang_up
-from splitbrain.cli.cluster_common import interrupt_on_termination, open_cluster
 from splitbrain.cli.common import note
 from splitbrain.cli.error_handling import CommandError
-from splitbrain.cli.serve_actions import ClusterActions
+from splitbrain.cli.real_cluster.cluster_common import interrupt_on_termination, open_cluster
+from splitbrain.cli.real_cluster.serve_actions import ClusterActions
 from splitbrain.scenarios.runs.run_directory import check_writable, runs_folder
 from splitbrain.sim.units import parse_duration
 

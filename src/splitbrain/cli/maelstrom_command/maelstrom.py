@@ -231,8 +231,8 @@ def test_command(
     Exits with 0 if the run is valid, 1 if it is invalid, 2 if that is unknown, and 254 on a usage
     error.
     """
-    from splitbrain.cli.maelstrom_runs import Reporting, run_tests
-    from splitbrain.cli.maelstrom_scenario import Options, scenario_data
+    from splitbrain.cli.maelstrom_command.maelstrom_runs import Reporting, run_tests
+    from splitbrain.cli.maelstrom_command.maelstrom_scenario import Options, scenario_data
     from splitbrain.scenarios.loader import scenario_of
     from splitbrain.scenarios.model import AUTO
     from splitbrain.sim.programs.program_files import mark_command_trusted, trust_all_commands_scope

@@ -280,7 +280,7 @@ def _serve(
 
     Users can fork the lesson's run by injecting faults. The verdict is for the fork viewed last.
     """
-    from splitbrain.cli.serve import with_server
+    from splitbrain.cli.classroom.serve import with_server
 
     with_server(
         *(session, address, None, out),

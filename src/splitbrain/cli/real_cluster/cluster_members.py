@@ -8,7 +8,9 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from splitbrain.cli.cluster_common import (
+from splitbrain.cli.common import print_text, with_examples
+from splitbrain.cli.error_handling import INCONCLUSIVE, CommandError
+from splitbrain.cli.real_cluster.cluster_common import (
     cluster_dir_option,
     followed_leader,
     leader_of,
@@ -19,8 +21,6 @@ from splitbrain.cli.cluster_common import (
     statuses,
     with_folder,
 )
-from splitbrain.cli.common import print_text, with_examples
-from splitbrain.cli.error_handling import INCONCLUSIVE, CommandError
 
 if TYPE_CHECKING:
     from splitbrain.grpc_demo.persistent_cluster import PersistentCluster

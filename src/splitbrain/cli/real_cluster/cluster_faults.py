@@ -18,7 +18,9 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from splitbrain.cli.cluster_common import (
+from splitbrain.cli.common import print_text, with_examples
+from splitbrain.cli.error_handling import CommandError
+from splitbrain.cli.real_cluster.cluster_common import (
     cluster_dir_option,
     leader_of,
     note,
@@ -26,9 +28,7 @@ from splitbrain.cli.cluster_common import (
     require_node,
     statuses,
 )
-from splitbrain.cli.cluster_members import administer
-from splitbrain.cli.common import print_text, with_examples
-from splitbrain.cli.error_handling import CommandError
+from splitbrain.cli.real_cluster.cluster_members import administer
 
 if TYPE_CHECKING:
     from splitbrain.grpc_demo.persistent_cluster import PersistentCluster

@@ -18,7 +18,9 @@ from typing import TYPE_CHECKING, Any, TypeVar
 import click
 
 from splitbrain._api.extras import require_grpc
-from splitbrain.cli.cluster_common import (
+from splitbrain.cli.common import json_option, print_json, print_text, with_examples
+from splitbrain.cli.error_handling import INCONCLUSIVE, CommandError
+from splitbrain.cli.real_cluster.cluster_common import (
     TEMPORARY,
     cluster_dir_option,
     leader_of,
@@ -27,8 +29,6 @@ from splitbrain.cli.cluster_common import (
     statuses,
     with_client,
 )
-from splitbrain.cli.common import json_option, print_json, print_text, with_examples
-from splitbrain.cli.error_handling import INCONCLUSIVE, CommandError
 
 if TYPE_CHECKING:
     from splitbrain.grpc_demo.client import KvClient

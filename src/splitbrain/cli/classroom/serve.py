@@ -264,8 +264,8 @@ def _serve_cluster(
 ) -> None:
     """Serve the playground on the real cluster in ``folder`` until Ctrl-C."""
     from splitbrain.classroom.live.access_tokens import Addresses
-    from splitbrain.cli.cluster_common import FOLDER
-    from splitbrain.cli.serve_cluster import cluster_room
+    from splitbrain.cli.real_cluster.cluster_common import FOLDER
+    from splitbrain.cli.real_cluster.serve_cluster import cluster_room
     from splitbrain.scenarios.runs.run_directory import runs_folder
 
     folder = folder or Path(os.environ.get(FOLDER) or "cluster")

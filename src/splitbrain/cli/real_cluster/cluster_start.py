@@ -5,16 +5,21 @@ from __future__ import annotations
 import time
 from typing import TYPE_CHECKING
 
-from splitbrain.cli.cluster_common import leader_of, note, require_valid_parameters, statuses
-from splitbrain.cli.cluster_faults import share_partition
-from splitbrain.cli.cluster_members import (
+from splitbrain.cli.error_handling import CommandError
+from splitbrain.cli.real_cluster.cluster_common import (
+    leader_of,
+    note,
+    require_valid_parameters,
+    statuses,
+)
+from splitbrain.cli.real_cluster.cluster_faults import share_partition
+from splitbrain.cli.real_cluster.cluster_members import (
     PATIENCE_S,
     announce_address,
     join,
     leave,
     make_member,
 )
-from splitbrain.cli.error_handling import CommandError
 
 if TYPE_CHECKING:
     from splitbrain.grpc_demo.persistent_cluster import PersistentCluster

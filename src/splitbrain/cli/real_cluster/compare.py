@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from splitbrain._api.extras import require_grpc
-from splitbrain.cli.calibrate import machine_table
 from splitbrain.cli.common import (
     json_option,
     machine_option,
@@ -22,6 +21,7 @@ from splitbrain.cli.common import (
     with_examples,
 )
 from splitbrain.cli.progress import phase
+from splitbrain.cli.real_cluster.calibrate import machine_table
 from splitbrain.cli.seed_options import seed_count_option
 from splitbrain.report.number_format import duration
 from splitbrain.report.run_summary import scenario_heading

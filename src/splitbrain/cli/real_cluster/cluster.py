@@ -11,7 +11,9 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from splitbrain._api.extras import require_grpc
-from splitbrain.cli.cluster_common import (
+from splitbrain.cli.common import examples, json_option, print_result, print_text, with_examples
+from splitbrain.cli.error_handling import CommandAborted, CommandError
+from splitbrain.cli.real_cluster.cluster_common import (
     TEMPORARY,
     cluster_dir_option,
     followed_leader,
@@ -21,13 +23,11 @@ from splitbrain.cli.cluster_common import (
     require_node,
     statuses,
 )
-from splitbrain.cli.cluster_faults import COMMANDS as FAULTS
-from splitbrain.cli.cluster_faults import fault_lines, faults_in_force
-from splitbrain.cli.cluster_kv import COMMANDS as DATA
-from splitbrain.cli.cluster_members import COMMANDS as MEMBERS
-from splitbrain.cli.cluster_start import start
-from splitbrain.cli.common import examples, json_option, print_result, print_text, with_examples
-from splitbrain.cli.error_handling import CommandAborted, CommandError
+from splitbrain.cli.real_cluster.cluster_faults import COMMANDS as FAULTS
+from splitbrain.cli.real_cluster.cluster_faults import fault_lines, faults_in_force
+from splitbrain.cli.real_cluster.cluster_kv import COMMANDS as DATA
+from splitbrain.cli.real_cluster.cluster_members import COMMANDS as MEMBERS
+from splitbrain.cli.real_cluster.cluster_start import start
 from splitbrain.report.table import coloured, table
 
 if TYPE_CHECKING:

@@ -8,9 +8,13 @@ from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from splitbrain.cli.cluster_common import open_cluster, require_node
-from splitbrain.cli.cluster_faults import apply_partition, heal_cluster, share_partition
 from splitbrain.cli.error_handling import CommandError
+from splitbrain.cli.real_cluster.cluster_common import open_cluster, require_node
+from splitbrain.cli.real_cluster.cluster_faults import (
+    apply_partition,
+    heal_cluster,
+    share_partition,
+)
 from splitbrain.protocols.machines.kv import Get, Put
 from splitbrain.sim.validation import FieldError
 

@@ -1,0 +1,1 @@
+"""The commands for teaching: ``lesson``, ``serve``, ``site`` and ``grade``."""

@@ -1,0 +1,1 @@
+"""``splitbrain maelstrom``: Maelstrom's options, the scenario that they stand for, and its runs."""
