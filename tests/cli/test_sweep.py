@@ -17,7 +17,7 @@ import pytest
 from click.testing import CliRunner, Result
 
 from splitbrain.cli import main
-from splitbrain.search.campaign import sweep as sweep_module
+from splitbrain.search.sweeps import sweep as sweep_module
 from tests.cli.conftest import Splitbrain
 from tests.search.campaign.conftest import scenario
 

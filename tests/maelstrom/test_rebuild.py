@@ -6,7 +6,7 @@ import pytest
 
 from splitbrain.scenarios.loader import from_value
 from splitbrain.search.campaign.definition import Campaign
-from splitbrain.search.campaign.sweep import CampaignError
+from splitbrain.search.sweeps.sweep import CampaignError
 from splitbrain.sim.programs.program_files import trust_all_commands_scope
 
 pytestmark = pytest.mark.slow

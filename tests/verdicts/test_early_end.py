@@ -14,8 +14,8 @@ from splitbrain.scenarios import runner
 from splitbrain.scenarios.reading.drawn_configurations import validating_values_late
 from splitbrain.scenarios.verdict.simulator import Simulator
 from splitbrain.search.campaign.seed_job import SeedJob
-from splitbrain.search.campaign.sweep import sweep_of
 from splitbrain.search.shrinking.failing_cases import explicit_scenario
+from splitbrain.search.sweeps.sweep import sweep_of
 
 pytestmark = pytest.mark.moderate
 

@@ -38,7 +38,7 @@ from splitbrain.search.campaign.campaign import FAILING_VERDICTS, Campaign, Stop
 from splitbrain.search.campaign.campaign_directory import Folder
 from splitbrain.search.campaign.fix_confidence import KnownFailure, known_failure
 from splitbrain.search.campaign.seed_warnings import reissue
-from splitbrain.search.campaign.sweep_metrics import choose_metrics
+from splitbrain.search.sweeps.sweep_metrics import choose_metrics
 from splitbrain.sim.campaign import pools
 from splitbrain.views.plots.campaign_and_sweep_results import read_multi_run_folder
 

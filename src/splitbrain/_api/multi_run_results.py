@@ -11,9 +11,9 @@ from splitbrain._api.verdicts import CheckedResult
 from splitbrain._user_warnings import warn_user
 from splitbrain.report.many_runs import verdict_lines
 from splitbrain.search.campaign.drawn_operations import CONTROL_KEY
-from splitbrain.search.campaign.sweep_metrics import choose_shown
-from splitbrain.search.campaign.sweep_table import points
 from splitbrain.search.campaign.tally import Tally
+from splitbrain.search.sweeps.sweep_metrics import choose_shown
+from splitbrain.search.sweeps.sweep_table import points
 from splitbrain.sim.check.result import Result
 from splitbrain.sim.notebook_html import render_report
 from splitbrain.views.plots.campaign_and_sweep_results import ManyRuns

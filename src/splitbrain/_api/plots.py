@@ -24,8 +24,8 @@ from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.manifest import check_file
 from splitbrain.scenarios.runs.missing_attributes import refuse_attribute
 from splitbrain.scenarios.runs.result import RunResult
-from splitbrain.search.campaign.sweep_metrics import choose_metrics
 from splitbrain.search.crash_map import CrashMap
+from splitbrain.search.sweeps.sweep_metrics import choose_metrics
 from splitbrain.sim.validation import did_you_mean
 from splitbrain.tuning.recommendation import Tuning
 from splitbrain.views.plots.campaign_and_sweep_results import (

@@ -36,20 +36,20 @@ from splitbrain.scenarios.runs.missing_attributes import refuse_attribute
 from splitbrain.scenarios.runs.run_directory import check_writable
 from splitbrain.search.campaign.job_runner import SEED_S
 from splitbrain.search.campaign.seed_warnings import reissue
-from splitbrain.search.campaign.sweep import Sweep, Vary, run_sweep, sweep_of
-from splitbrain.search.campaign.sweep_metrics import (
+from splitbrain.search.campaign.tally import Tally
+from splitbrain.search.sweeps.sweep import Sweep, Vary, run_sweep, sweep_of
+from splitbrain.search.sweeps.sweep_metrics import (
     choose_metrics,
     choose_shown,
     families_of,
     missing_metric_notes,
     stored_families,
 )
-from splitbrain.search.campaign.sweep_notes import sweep_notes
-from splitbrain.search.campaign.sweep_records import records
-from splitbrain.search.campaign.sweep_store import Store, write_chosen_metrics
-from splitbrain.search.campaign.sweep_table import points, to_json
-from splitbrain.search.campaign.sweep_text import summary_lines
-from splitbrain.search.campaign.tally import Tally
+from splitbrain.search.sweeps.sweep_notes import sweep_notes
+from splitbrain.search.sweeps.sweep_records import records
+from splitbrain.search.sweeps.sweep_store import Store, write_chosen_metrics
+from splitbrain.search.sweeps.sweep_table import points, to_json
+from splitbrain.search.sweeps.sweep_text import summary_lines
 from splitbrain.sim.check.result import Result
 from splitbrain.views.plots.campaign_and_sweep_results import ManyRuns
 

@@ -244,7 +244,7 @@ def _is_input_error(error: BaseException) -> bool:
     """Return whether the error is caused by invalid input or a missing optional dependency."""
     from splitbrain._api.errors import ArgumentError
     from splitbrain.scenarios.reading.errors import ScenarioError
-    from splitbrain.search.campaign.sweep import CampaignError
+    from splitbrain.search.sweeps.sweep import CampaignError
     from splitbrain.sim.campaign.pools import PoolError
     from splitbrain.sim.trace.validate import TraceError
     from splitbrain.sim.validation import FieldError

@@ -32,7 +32,7 @@ from splitbrain.cli.seed_runner import seed_time_option
 
 if TYPE_CHECKING:
     from splitbrain._api.sweeps import SweepResult
-    from splitbrain.search.campaign.sweep import Sweep
+    from splitbrain.search.sweeps.sweep import Sweep
 
 _LARGE = 100  # this many runs or points take long enough to be announced
 
@@ -128,9 +128,9 @@ def command(
     from splitbrain._api.sweeps import SweepRunner, report_lines
     from splitbrain.cli.run_plots import check_plot_path
     from splitbrain.scenarios.runs.manifest import check_file, write_file
-    from splitbrain.search.campaign.sweep import parse_vary, sweep_of
-    from splitbrain.search.campaign.sweep_metrics import choose_shown
-    from splitbrain.search.campaign.sweep_records import CSV_START, to_csv
+    from splitbrain.search.sweeps.sweep import parse_vary, sweep_of
+    from splitbrain.search.sweeps.sweep_metrics import choose_shown
+    from splitbrain.search.sweeps.sweep_records import CSV_START, to_csv
 
     if resume and out is None:
         ctx.fail("--resume needs --out, the folder with the results to continue from")
@@ -191,8 +191,8 @@ def command(
 
 def _hints(planned: Sweep, result: SweepResult) -> Iterator[str]:
     """Yield how to get intervals, runs without faults and other measures, where that applies."""
-    from splitbrain.search.campaign.sweep_metrics import choose_shown, other_metrics_hint
-    from splitbrain.search.campaign.sweep_table import MIN_RELIABLE_SEEDS, few_seeds_warning, points
+    from splitbrain.search.sweeps.sweep_metrics import choose_shown, other_metrics_hint
+    from splitbrain.search.sweeps.sweep_table import MIN_RELIABLE_SEEDS, few_seeds_warning, points
 
     shown = choose_shown(result.rows, result.many.metrics)
     if len(planned.seeds) == 1:

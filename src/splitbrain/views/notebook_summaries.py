@@ -7,8 +7,8 @@ from html import escape
 from typing import Any
 
 from splitbrain.report.campaign_brief import findings
-from splitbrain.search.campaign import sweep_text
-from splitbrain.search.campaign.sweep_table import Point
+from splitbrain.search.sweeps import sweep_text
+from splitbrain.search.sweeps.sweep_table import Point
 from splitbrain.sim import notebook_html as html
 
 

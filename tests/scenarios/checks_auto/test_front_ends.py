@@ -9,7 +9,7 @@ from hypothesis import given, settings
 import splitbrain as sb
 from splitbrain.cli import main
 from splitbrain.scenarios.reading.yaml import read_yaml
-from splitbrain.search.campaign.sweep import sweep_of
+from splitbrain.search.sweeps.sweep import sweep_of
 from splitbrain.testing import check, scenarios
 
 pytestmark = pytest.mark.moderate

@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 
 import splitbrain as sb
 from splitbrain.scenarios.loader import scenario_of
-from splitbrain.search.campaign.sweep import Sweep
+from splitbrain.search.sweeps.sweep import Sweep
 from splitbrain.sim.trace.happens_before import causal_past_and_future
 from splitbrain.sim.trace.read import read_trace
 

@@ -10,7 +10,7 @@ import pytest
 
 from splitbrain.search.campaign.campaign import Campaign, plan_campaign, run_campaign
 from splitbrain.search.campaign.campaign_directory import Folder
-from splitbrain.search.campaign.sweep import Sweep, plan_sweep
+from splitbrain.search.sweeps.sweep import Sweep, plan_sweep
 from splitbrain.sim.campaign.pools import InlinePool, Pool
 from splitbrain.sim.campaign.result_store import Row, decode_row
 

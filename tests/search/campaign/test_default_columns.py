@@ -5,7 +5,7 @@ from statistics import median
 import pytest
 
 import splitbrain as sb
-from splitbrain.search.campaign.sweep_metrics import choose_shown
+from splitbrain.search.sweeps.sweep_metrics import choose_shown
 
 pytestmark = pytest.mark.slow
 

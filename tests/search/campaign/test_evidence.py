@@ -12,9 +12,9 @@ import splitbrain as sb
 from splitbrain.cli import main
 from splitbrain.report.many_runs import evidence_lines
 from splitbrain.scenarios.process.class_loading import clear_class_cache
-from splitbrain.search.campaign import sweep
 from splitbrain.search.campaign.fix_confidence import KnownFailure
 from splitbrain.search.campaign.tally import Tally
+from splitbrain.search.sweeps import sweep
 
 pytestmark = pytest.mark.moderate
 

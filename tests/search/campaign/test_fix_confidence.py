@@ -10,7 +10,7 @@ import pytest
 
 from splitbrain.search.campaign import fix_confidence
 from splitbrain.search.campaign.fix_confidence import KnownFailure, known_failure, new_seeds
-from splitbrain.search.campaign.sweep import CampaignError
+from splitbrain.search.sweeps.sweep import CampaignError
 
 pytestmark = pytest.mark.moderate
 

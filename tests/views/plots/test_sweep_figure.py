@@ -8,7 +8,7 @@ import pytest
 
 import splitbrain as sb
 from splitbrain._api.plots import plan_plot
-from splitbrain.search.campaign.sweep_table import points
+from splitbrain.search.sweeps.sweep_table import points
 from splitbrain.views.plots.campaign_and_sweep_results import ManyRuns
 from splitbrain.views.plots.plot_filters import Choice
 from splitbrain.views.plots.setting_names import setting_words

@@ -1,1 +1,1 @@
-"""Fuzzing campaigns and parameter sweeps: run a scenario with many seeds or settings."""
+"""Fuzzing campaigns: run a scenario with many seeds, and store and summarize the results."""

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from splitbrain.search.campaign.campaign import digest_of
-from splitbrain.search.campaign.sweep_store import has_required_fields, read_chosen_metrics
+from splitbrain.search.sweeps.sweep_store import has_required_fields, read_chosen_metrics
 from splitbrain.views.plots.errors import PlotError
 
 CAMPAIGN, SEEDS, SWEEP = "campaign.json", "seeds.jsonl", "rows.jsonl"

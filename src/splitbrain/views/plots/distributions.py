@@ -173,7 +173,7 @@ def _split_label(key: str) -> tuple[str, str]:
 
 
 def _curves(runs: ManyRuns, paths: Sequence[str]) -> Curves:
-    from splitbrain.search.campaign.sweep_metrics import values_by_key
+    from splitbrain.search.sweeps.sweep_metrics import values_by_key
 
     found: Curves = {}
     settings: dict[str, list[dict[str, float]]] = {}

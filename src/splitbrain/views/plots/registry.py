@@ -225,13 +225,13 @@ def plot_many(runs: ManyRuns, kind: str, path: str | Path, metrics: Sequence[str
 
 def multi_run_figure(runs: ManyRuns, kind: str, metrics: Sequence[str] = ()) -> Figure:
     """Draw a campaign or sweep on the current canvas. The arguments are those of `plot_many`."""
-    from splitbrain.search.campaign.sweep_metrics import (
+    from splitbrain.search.sweeps.sweep_metrics import (
         available_measures,
         choose_fixed_panels,
         choose_metrics,
         choose_shown,
     )
-    from splitbrain.search.campaign.sweep_table import points
+    from splitbrain.search.sweeps.sweep_table import points
     from splitbrain.views.plots.goodput import goodput_figure
 
     if kind not in MULTI_RUN_KINDS:

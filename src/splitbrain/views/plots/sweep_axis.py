@@ -19,7 +19,7 @@ from splitbrain.views.plots.canvas import current_canvas
 from splitbrain.views.plots.setting_names import setting_words
 
 if TYPE_CHECKING:
-    from splitbrain.search.campaign.sweep import Sweep
+    from splitbrain.search.sweeps.sweep import Sweep
     from splitbrain.views.plots.campaign_and_sweep_results import ManyRuns
 
 MAX_LABELS = 16  # this many slanted tick labels fit side by side under a panel

@@ -43,8 +43,8 @@ if TYPE_CHECKING:
     from matplotlib.axes import Axes
     from matplotlib.figure import Figure
 
-    from splitbrain.search.campaign.sweep import Sweep
-    from splitbrain.search.campaign.sweep_table import Cell, Point
+    from splitbrain.search.sweeps.sweep import Sweep
+    from splitbrain.search.sweeps.sweep_table import Cell, Point
     from splitbrain.views.plots.campaign_and_sweep_results import ManyRuns
 
 
@@ -91,7 +91,7 @@ def plot_sweep(
 
 def most_telling(found: Sequence[Point], keys: Sequence[str]) -> list[str]:
     """Reduce the default ``keys`` to the first few panels in which something varies."""
-    from splitbrain.search.campaign.sweep_table import is_constant
+    from splitbrain.search.sweeps.sweep_table import is_constant
 
     panels = _panels(found, keys)
     varying = [panel for panel in panels if not all(is_constant(found, key) for key in panel)]
@@ -120,7 +120,7 @@ def sweep_figure(
     With ``has_fixed_axes``, times are always in seconds, and detectors share a panel only if the
     caller has provided a single one.
     """
-    from splitbrain.search.campaign.sweep_table import largest_mean
+    from splitbrain.search.sweeps.sweep_table import largest_mean
 
     wanted = _panels(found, metrics)
     if has_fixed_axes and current_canvas().ax is None:
@@ -158,7 +158,7 @@ def sweep_figure(
 def _caption(
     figure: Figure, sweep: Sweep | ManyRuns, found: Sequence[Point], notes: Iterable[str]
 ) -> None:
-    from splitbrain.search.campaign.sweep_text import count_seeds
+    from splitbrain.search.sweeps.sweep_text import count_seeds
 
     varied = join_with_and([_name_in_title(sweep, path, values) for path, values in sweep.vary])
     statistic = "mean with 95 % CI (Student t)" if len(sweep.seeds) > 1 else "one run per point"
@@ -185,7 +185,7 @@ def _name_in_title(sweep: Sweep | ManyRuns, path: str, values: Sequence[Any]) ->
 def _note_lines(
     sweep: Sweep | ManyRuns, found: Sequence[Point], panels: Sequence[list[str]], omitted: int
 ) -> Iterator[str]:
-    from splitbrain.search.campaign.sweep_text import describe_faults
+    from splitbrain.search.sweeps.sweep_text import describe_faults
 
     if sweep.faults:
         yield describe_faults(sweep.faults, _MAX_FAULTS)

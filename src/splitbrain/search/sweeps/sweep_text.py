@@ -13,7 +13,7 @@ from splitbrain.report.number_format import NOTHING
 from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import columns
 from splitbrain.scenarios.reading.overrides import format_setting
-from splitbrain.search.campaign.sweep_table import Point, is_constant, largest_mean
+from splitbrain.search.sweeps.sweep_table import Point, is_constant, largest_mean
 
 _WIDTH = 100
 _MIN_HEADING_WIDTH = 16

@@ -10,13 +10,13 @@ from typing import Any, Protocol
 from splitbrain.scenarios.reading.overrides import format_settings
 from splitbrain.scenarios.runs.measures import MEASURES, parse_key
 from splitbrain.search.campaign.seed_rows import flatten_metrics as flatten_metrics
-from splitbrain.search.campaign.sweep import Sweep
-from splitbrain.search.campaign.sweep_metrics import (
+from splitbrain.search.campaign.tally import VERDICTS as VERDICTS
+from splitbrain.search.sweeps.sweep import Sweep
+from splitbrain.search.sweeps.sweep_metrics import (
     FRESHNESS_METRICS,
     available_measures,
     values_by_key,
 )
-from splitbrain.search.campaign.tally import VERDICTS as VERDICTS
 from splitbrain.sim.campaign.result_store import Row
 from splitbrain.sim.check.stats import Interval, mean, ratio_interval, student_interval
 

@@ -4,7 +4,7 @@
     rows = run_sweep(sweep, workers=4)
 
 Each result row is plain data that depends only on the scenario, settings, seed and code, not on the
-number of workers. :mod:`splitbrain.search.campaign.sweep_store` writes rows as they arrive, so that
+number of workers. :mod:`splitbrain.search.sweeps.sweep_store` writes rows as they arrive, so that
 an interrupted sweep can resume.
 """
 

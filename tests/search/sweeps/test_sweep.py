@@ -9,14 +9,14 @@ from typing import Any
 import pytest
 
 from splitbrain.scenarios.reading.errors import ScenarioError
-from splitbrain.search.campaign.sweep import (
+from splitbrain.search.sweeps.sweep import (
     CampaignError,
     Sweep,
     parse_vary,
     plan_sweep,
     run_sweep,
 )
-from splitbrain.search.campaign.sweep_store import Store
+from splitbrain.search.sweeps.sweep_store import Store
 from splitbrain.sim.campaign.result_store import Row
 
 pytestmark = pytest.mark.moderate

@@ -14,8 +14,8 @@ from splitbrain._runtime.text import join_first, join_with_and
 from splitbrain.report.number_format import duration
 from splitbrain.scenarios.process.edited_files import edited_file_notes
 from splitbrain.scenarios.reading.overrides import format_setting, format_settings
-from splitbrain.search.campaign.sweep import Sweep
-from splitbrain.search.campaign.sweep_metrics import values_by_key
+from splitbrain.search.sweeps.sweep import Sweep
+from splitbrain.search.sweeps.sweep_metrics import values_by_key
 from splitbrain.sim.campaign.result_store import Row
 
 _MAX_LISTED = 5

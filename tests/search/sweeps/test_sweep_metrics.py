@@ -8,11 +8,11 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from splitbrain.report.metric_labels import label_with_unit
-from splitbrain.search.campaign.sweep import Sweep, plan_sweep
-from splitbrain.search.campaign.sweep_metrics import choose_fixed_panels, choose_shown, families_of
-from splitbrain.search.campaign.sweep_records import records, to_csv
-from splitbrain.search.campaign.sweep_table import points
-from splitbrain.search.campaign.sweep_text import summary_lines, table
+from splitbrain.search.sweeps.sweep import Sweep, plan_sweep
+from splitbrain.search.sweeps.sweep_metrics import choose_fixed_panels, choose_shown, families_of
+from splitbrain.search.sweeps.sweep_records import records, to_csv
+from splitbrain.search.sweeps.sweep_table import points
+from splitbrain.search.sweeps.sweep_text import summary_lines, table
 
 pytestmark = pytest.mark.moderate
 

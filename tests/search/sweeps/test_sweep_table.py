@@ -6,15 +6,15 @@ import json
 
 import pytest
 
-from splitbrain.search.campaign.sweep import CampaignError, Sweep
-from splitbrain.search.campaign.sweep_metrics import choose_metrics
-from splitbrain.search.campaign.sweep_table import (
+from splitbrain.search.sweeps.sweep import CampaignError, Sweep
+from splitbrain.search.sweeps.sweep_metrics import choose_metrics
+from splitbrain.search.sweeps.sweep_table import (
     few_seeds_warning,
     flatten_metrics,
     points,
     to_json,
 )
-from splitbrain.search.campaign.sweep_text import table
+from splitbrain.search.sweeps.sweep_text import table
 from splitbrain.sim.campaign.result_store import Row
 
 pytestmark = pytest.mark.moderate

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from splitbrain.search.campaign.sweep import CampaignError, Sweep, plan_sweep, run_job, run_sweep
-from splitbrain.search.campaign.sweep_store import Store
+from splitbrain.search.sweeps.sweep import CampaignError, Sweep, plan_sweep, run_job, run_sweep
+from splitbrain.search.sweeps.sweep_store import Store
 from splitbrain.sim.campaign.result_store import Row
 
 pytestmark = pytest.mark.moderate

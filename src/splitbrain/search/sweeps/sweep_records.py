@@ -9,7 +9,7 @@ from typing import Any
 
 from splitbrain.report.metric_labels import label_of
 from splitbrain.scenarios.reading.overrides import format_setting
-from splitbrain.search.campaign.sweep_metrics import available_measures, values_by_key
+from splitbrain.search.sweeps.sweep_metrics import available_measures, values_by_key
 from splitbrain.sim.campaign.result_store import Row
 from splitbrain.sim.units import UnitError, parse_duration, parse_probability
 

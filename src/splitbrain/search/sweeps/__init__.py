@@ -1,0 +1,1 @@
+"""Parameter sweeps: run a scenario under many settings, and tabulate the results."""
