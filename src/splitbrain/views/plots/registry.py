@@ -23,7 +23,7 @@ from splitbrain.views.plots.leadership import has_election, roles_figure
 from splitbrain.views.plots.plot_filters import Choice
 from splitbrain.views.plots.rumor_spread import gossip_figure, until_last_news
 from splitbrain.views.plots.single_run_results import RunView, view
-from splitbrain.views.plots.spacetime import spacetime_figure
+from splitbrain.views.plots.spacetime_diagram.spacetime import spacetime_figure
 from splitbrain.views.plots.style import FORMATS, plot_style, save
 from splitbrain.views.plots.suspicion import suspicion_figure
 from splitbrain.views.plots.suspicion_data import levels

@@ -12,7 +12,12 @@ from splitbrain.views.plots.leadership import has_election
 from splitbrain.views.plots.registry import WHOLE_RUN, default_plot_kind, fitted_figure
 from splitbrain.views.plots.silence import most_telling_silences
 from splitbrain.views.plots.single_run_results import RunView
-from splitbrain.views.plots.spacetime import DEFAULT_MESSAGES, Diagram, draw_diagram, select_diagram
+from splitbrain.views.plots.spacetime_diagram.spacetime import (
+    DEFAULT_MESSAGES,
+    Diagram,
+    draw_diagram,
+    select_diagram,
+)
 from splitbrain.views.plots.style import plot_style, render_formats
 from splitbrain.views.plots.suspicion_data import shown_suspicions
 

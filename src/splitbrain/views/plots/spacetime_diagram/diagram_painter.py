@@ -15,10 +15,19 @@ from splitbrain.sim.units import format_duration
 from splitbrain.views.diagram_labels import LOSS_WORDS, STATE_LABELS
 from splitbrain.views.lane_states import lane_states
 from splitbrain.views.plots.canvas import font_scale, ink, paper
-from splitbrain.views.plots.diagram_subject import has_direct_heartbeats, main_suspicion
 from splitbrain.views.plots.listed_operations import with_counterexample
-from splitbrain.views.plots.message_arrows import MessageArrow, StepMarker
 from splitbrain.views.plots.single_run_results import RunView, Span
+from splitbrain.views.plots.spacetime_diagram.diagram_subject import (
+    has_direct_heartbeats,
+    main_suspicion,
+)
+from splitbrain.views.plots.spacetime_diagram.message_arrows import MessageArrow, StepMarker
+from splitbrain.views.plots.spacetime_diagram.text_placement import (
+    Point,
+    Spot,
+    TextPlacer,
+    text_width,
+)
 from splitbrain.views.plots.style import (
     BLACK,
     COLOURS,
@@ -29,7 +38,6 @@ from splitbrain.views.plots.style import (
     shorten_label,
 )
 from splitbrain.views.plots.swimlanes import clip_spans, subtract_spans, visible_faults
-from splitbrain.views.plots.text_placement import Point, Spot, TextPlacer, text_width
 
 if TYPE_CHECKING:
     from matplotlib.artist import Artist

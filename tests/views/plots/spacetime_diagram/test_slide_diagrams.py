@@ -6,7 +6,7 @@ import splitbrain as sb
 from splitbrain.sim.trace.query import Filter
 from splitbrain.views.diagram_labels import message_detail, message_variant
 from splitbrain.views.plots import view
-from splitbrain.views.plots.spacetime import select_diagram
+from splitbrain.views.plots.spacetime_diagram.spacetime import select_diagram
 from splitbrain.views.plots.stored_plots import choose_plots
 from splitbrain.views.viewer.page_data import page_data
 

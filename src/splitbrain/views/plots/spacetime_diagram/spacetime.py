@@ -14,19 +14,23 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from splitbrain._runtime.text import join_first, pluralize
 from splitbrain.sim.units import format_duration
 from splitbrain.views.plots.canvas import current_canvas, font_scale
-from splitbrain.views.plots.compressed_time import compress_time
-from splitbrain.views.plots.diagram_painter import DiagramPainter
-from splitbrain.views.plots.diagram_subject import Exchanges, Selection, is_about_silence
 from splitbrain.views.plots.errors import PlotError
 from splitbrain.views.plots.fault_names import with_faults
-from splitbrain.views.plots.message_arrows import (
+from splitbrain.views.plots.single_run_results import FaultSpan, RunView, Span
+from splitbrain.views.plots.spacetime_diagram.compressed_time import compress_time
+from splitbrain.views.plots.spacetime_diagram.diagram_painter import DiagramPainter
+from splitbrain.views.plots.spacetime_diagram.diagram_subject import (
+    Exchanges,
+    Selection,
+    is_about_silence,
+)
+from splitbrain.views.plots.spacetime_diagram.message_arrows import (
     MessageArrow,
     StepMarker,
     arrows_by_event,
     median_latency_us,
     step_markers,
 )
-from splitbrain.views.plots.single_run_results import FaultSpan, RunView, Span
 from splitbrain.views.plots.style import legend_above, panels_of, time_figure
 from splitbrain.views.plots.swimlanes import names_faults_in_place, shade
 

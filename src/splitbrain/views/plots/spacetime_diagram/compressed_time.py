@@ -12,8 +12,8 @@ from itertools import accumulate, chain, pairwise
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain.views.plots.canvas import font_scale, ink
-from splitbrain.views.plots.message_arrows import MessageArrow, median_latency_us
 from splitbrain.views.plots.single_run_results import Span
+from splitbrain.views.plots.spacetime_diagram.message_arrows import MessageArrow, median_latency_us
 from splitbrain.views.plots.style import SECOND, seconds
 
 if TYPE_CHECKING:

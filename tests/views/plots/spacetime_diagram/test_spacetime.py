@@ -15,9 +15,9 @@ from splitbrain.views.plots import (
     plot_run,
     view,
 )
-from splitbrain.views.plots.message_arrows import message_arrows
 from splitbrain.views.plots.plot_filters import Choice
-from splitbrain.views.plots.spacetime import _default_window
+from splitbrain.views.plots.spacetime_diagram.message_arrows import message_arrows
+from splitbrain.views.plots.spacetime_diagram.spacetime import _default_window
 from tests.views.plots.plot_scenarios import RAFT, SECOND, ran
 
 pytestmark = pytest.mark.moderate

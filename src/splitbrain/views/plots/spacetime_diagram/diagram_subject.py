@@ -14,8 +14,8 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from splitbrain.report.run_timeline.facts import group_by
 from splitbrain.report.run_timeline.suspicions import Ground
-from splitbrain.views.plots.message_arrows import MessageArrow, median_latency_us
 from splitbrain.views.plots.single_run_results import RunView, Span
+from splitbrain.views.plots.spacetime_diagram.message_arrows import MessageArrow, median_latency_us
 from splitbrain.views.shown_facts import merge_spans
 from splitbrain.views.trace_observations import event_observations
 

@@ -7,7 +7,11 @@ from typing import Any
 import pytest
 
 from splitbrain.sim.trace.query import Filter
-from splitbrain.views.plots.message_arrows import MessageArrow, message_arrows, step_markers
+from splitbrain.views.plots.spacetime_diagram.message_arrows import (
+    MessageArrow,
+    message_arrows,
+    step_markers,
+)
 
 pytestmark = pytest.mark.moderate
 

@@ -1,0 +1,1 @@
+"""The space-time diagram: one line per node, and one arrow per message."""
