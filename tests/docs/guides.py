@@ -28,8 +28,9 @@ from tests.docs.manual import (
     steps,
 )
 
-START_HERE = re.search(r":caption: Start here\n:hidden:\n([^`]+)", PAGES["index"])[1].split()
-GUIDES = ["README", *(page for page in START_HERE if page != "install")]
+MANUAL = re.search(r":caption: Manual\n:hidden:\n([^`]+)", PAGES["index"])[1].split()
+GUIDES = ["README", *MANUAL[MANUAL.index("install") + 1 : MANUAL.index("debugging")], "books"]
+"""The pages whose steps build on each other. The manual's later pages have separate examples."""
 ONLY_LONG = ("cluster", "scenarios", "testing")
 """Guides that take too long for CI, so that only ``make test-long`` follows them."""
 

@@ -19,6 +19,7 @@ PAGES = {page.stem: page.read_text(encoding="utf-8") for page in pages() if page
 """The text of each page. tests/api runs the examples of the API reference."""
 EXTENSIONS = ROOT / "examples" / "extending" / "README.md"
 PAGES["extensions"] = EXTENSIONS.read_text(encoding="utf-8")
+PAGES["nightly"] = (ROOT / "examples" / "nightly" / "README.md").read_text(encoding="utf-8")
 FENCE = re.compile(r"^```([^\n]*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 COMMAND = re.compile(r"^(?:\$ |(?=splitbrain ))(.+)\n((?:(?!\$ |splitbrain ).*\n)*)", re.MULTILINE)
 INLINE_COMMAND = re.compile(r"`((?:splitbrain|pytest)(?:\s[^`]+)?)`")
@@ -104,6 +105,8 @@ def commands(page: str) -> list[tuple[str, str]]:
 def save_files(page: str, folder: Path) -> None:
     if page == "extensions":  # these examples continue the guide
         save_files("extending", folder)
+    if page == "debugging":  # one example extends a class of this guide
+        save_files("fuzzing", folder)
     for info, text in FENCE.findall(PAGES[page]):
         if name := info.partition(" file=")[2]:
             SavedFile(name, text).save(folder)

@@ -1,4 +1,4 @@
-"""Run the workflow of docs/ci.md, and then its commands for CI on a copy of its artifact."""
+"""Run the workflow of examples/nightly, and then its commands for CI on a copy of its artifact."""
 
 import shutil
 import subprocess
@@ -42,8 +42,7 @@ def invoke(words, folder):
 @pytest.mark.skipif(sys.platform == "win32", reason="the workflow's steps need bash")
 def test_nightly_failure_is_reproduced_and_fixed_in_another_checkout(tmp_path, monkeypatch):
     runner, laptop = tmp_path / "runner" / "project", tmp_path / "laptop"
-    save_files("fuzzing", tmp_path)  # for election.py
-    save_files("ci", tmp_path)
+    save_files("nightly", tmp_path)
     protocol = (tmp_path / "election.py").read_text()
     for checkout in (runner, laptop):
         for folder in ("sim", ".github"):
@@ -63,7 +62,7 @@ def test_nightly_failure_is_reproduced_and_fixed_in_another_checkout(tmp_path, m
     shutil.copytree(artifact, laptop / "fuzz", ignore=shutil.ignore_patterns(".*"))
     shutil.rmtree(runner)
 
-    for line in "".join(blocks("ci", "console ci")).replace("$ ", "").splitlines():
+    for line in "".join(blocks("nightly", "console ci")).replace("$ ", "").splitlines():
         if " fixed " in line:
             (laptop / "sim/election.py").write_text(protocol.replace("sb.volatile", "sb.durable"))
         result = invoke(expand(line), laptop)

@@ -2,7 +2,7 @@
 
 A code block marked ``file=NAME`` is saved before its page's examples run. A command must exit
 with 0, or as its ``# exit N`` comment says, and must print the lines shown below it.
-test_guides.py runs the README and the guides under *Start here*, in the order of their steps.
+test_guides.py runs the README and the guides, in the order of their steps.
 """
 
 from __future__ import annotations
@@ -74,9 +74,9 @@ SERVES = re.compile(r"^(serve|site|cluster) |--bind")
 
 @pytest.mark.slow
 def test_election_example_finds_and_shrinks_the_bug(tmp_path: Path) -> None:
-    save_files("fuzzing", tmp_path)
+    save_files("nightly", tmp_path)
     result = run_pytest(tmp_path, "test_election.py")
-    (story,) = [text for text in blocks("fuzzing", "text") if "one_winner" in text]
+    (story,) = [text for text in blocks("nightly", "text") if "one_winner" in text]
     assert result.returncode == 1
     assert story in re.sub(r"(?m)^E {7}", "", result.stdout)
 
@@ -84,7 +84,7 @@ def test_election_example_finds_and_shrinks_the_bug(tmp_path: Path) -> None:
 @pytest.mark.slow
 @pytest.mark.long
 def test_election_regression_test_fails_until_the_bug_is_fixed(tmp_path: Path) -> None:
-    save_files("fuzzing", tmp_path)
+    save_files("nightly", tmp_path)
     run_pytest(tmp_path)
     assert "2 failed" in run_pytest(tmp_path).stdout
     protocol = tmp_path / "election.py"
@@ -196,6 +196,13 @@ def test_commands_exit_and_print_as_shown(page: str, tmp_path: Path) -> None:
         check_command(line, output, tmp_path)
 
 
+@pytest.mark.slow
+def test_change_to_a_feature_is_compared_with_that_feature(tmp_path: Path) -> None:
+    save_files("debugging", tmp_path)
+    ((line, output),) = [shown for shown in commands("debugging") if "ComparesTerms" in shown[0]]
+    check_command(line, output, tmp_path)
+
+
 LIBRARY_RUNS = [
     pytest.param(line, name, id=f"{page}-{name}")
     for page in OTHER_PAGES
@@ -277,7 +284,7 @@ def test_only_the_compatibility_page_names_releases() -> None:
 
 
 def test_index_lists_every_page() -> None:
-    for page in {"api", *PAGES} - {"README", "index", "extensions"}:
+    for page in {"api", *PAGES} - {"README", "index", "extensions", "nightly"}:
         assert page in PAGES["index"].splitlines()
 
 

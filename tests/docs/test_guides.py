@@ -1,4 +1,4 @@
-"""The README and each guide under *Start here* work when a reader follows them."""
+"""The README and the guides work when a reader follows them."""
 
 from __future__ import annotations
 

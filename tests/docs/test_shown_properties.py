@@ -66,9 +66,6 @@ AIORAFT = (
     "::test_two_leaders_are_reported_with_rpcs_and_log_lines"
 )
 COVERED_ELSEWHERE = {
-    ("docs/fuzzing.md", "one_winner"): (
-        "tests/docs/test_docs.py::test_election_example_finds_and_shrinks_the_bug"
-    ),
     **{
         (f"examples/classic_bugs/{file}", "one_leader_per_term"): (
             f"{MATRIX}[election-{form}-forgets-vote]"
@@ -622,10 +619,13 @@ def test_pre_vote_stage_fails_the_textbook_raft(folder):
     assert_fails_only_if(True, "stable_leader", scenario, seeds=scenario.seeds)
 
 
-@covers("docs/ci.md", "one_winner")
+NIGHTLY = "examples/nightly/README.md"
+
+
+@covers(NIGHTLY, "one_winner")
 def test_election_invariant_finds_the_volatile_vote_and_gets_no_note(folder):
-    save_files("docs/fuzzing.md", folder)
-    shown = read_yaml(block_with("docs/ci.md", "election:one_winner").text.encode()).value
+    save_files(NIGHTLY, folder)
+    shown = read_yaml(block_with(NIGHTLY, "election:one_winner").text.encode()).value
     assert_fails_only_if(True, "one_winner", sb.load(shown))
     assert invariant_notes(sb.load(shown)) == []
 

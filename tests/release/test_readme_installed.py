@@ -62,7 +62,7 @@ def test_readme_examples_run(installer, source, extras, tmp_path, tmp_path_facto
     }
     folder = tmp_path / "project"
     save_files("README", folder)
-    save_files("change-a-protocol", folder)
+    save_files("fuzzing", folder)
     assert __version__ in must(scripts / "splitbrain", "--version", cwd=folder)
     assert (scripts / "pytest").exists()
 
