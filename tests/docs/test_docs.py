@@ -10,6 +10,7 @@ from __future__ import annotations
 import os
 import re
 import shlex
+import shutil
 from pathlib import Path
 from pkgutil import resolve_name
 
@@ -85,6 +86,7 @@ def test_election_example_finds_and_shrinks_the_bug(tmp_path: Path) -> None:
 @pytest.mark.long
 def test_election_regression_test_fails_until_the_bug_is_fixed(tmp_path: Path) -> None:
     save_files("nightly", tmp_path)
+    shutil.rmtree(tmp_path / "sim")  # test_ci_page.py runs the job's own test
     run_pytest(tmp_path)
     assert "2 failed" in run_pytest(tmp_path).stdout
     protocol = tmp_path / "election.py"
