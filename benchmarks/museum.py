@@ -2,7 +2,7 @@
 
     python -m benchmarks museum                          # measure and print
     python -m benchmarks.museum --only votes-twice
-    python -m benchmarks.museum --write                  # also store the results for docs and CLI
+    python -m benchmarks.museum --write                  # also store the results in found.json
 
 A campaign tries up to 500 seeds of the bug's first scenario, Hypothesis up to 500 derandomized
 examples, and the model checker up to 300,000 states, breadth-first. Each stops at the first failure
@@ -22,13 +22,13 @@ from typing import Any
 from benchmarks import Measurement
 from splitbrain.scenarios.process.core_protocols import STARTER_PROTOCOLS
 from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS, SeededBug
-from splitbrain.search.mutants.results import TOOLS, store_results, stored_results
+from splitbrain.search.mutants.results import TOOLS, store_results
 from splitbrain.search.mutants.search_strategies import BugSearchResult, searches
 from splitbrain.search.mutants.shrinking import shrink_failure, test_fails, without_mistake
 
 MAX_FAULTS = 5
 SMOKE = ("longer-log-wins", "aborts-in-doubt", "keeps-own-on-tie")
-DOCS = Path(__file__).parents[1] / "docs"
+PAGE = Path(__file__).parents[1] / "docs" / "seeded-bugs.md"
 BEGIN, END = "<!-- measured: begin -->", "<!-- measured: end -->"
 
 
@@ -93,7 +93,7 @@ def run(smoke: bool) -> list[Measurement]:
     return [row_of(name, record_of(SEEDED_BUGS[name])) for name in chosen]
 
 
-# -- the pages ------------------------------------------------------------------------------------
+# -- the page -------------------------------------------------------------------------------------
 
 
 def list_tables() -> str:
@@ -111,41 +111,13 @@ def list_row(mistake: SeededBug) -> str:
     return f"| `{mistake.name}` | {mistake.kind} | `{mistake.scenarios[0]}` |"
 
 
-def results_table() -> str:
-    """Format the stored results as a table of each tool's effort to find each seeded bug."""
-    head = [
-        "| seeded bug | campaign | Hypothesis | model checker | faults after shrinking |",
-        "|---|---|---|---|---|",
-    ]
-    return "\n".join([*head, *(results_row(m) for m in SEEDED_BUGS.values() if m.scenarios)])
-
-
-def results_row(mistake: SeededBug) -> str:
-    """Format one bug's results: a dash if a tool was not tried, "no" if it found nothing."""
-    record = stored_results(mistake.name)
-    counts = [cell(record.get(tool)) for tool in TOOLS]
-    left = record["shrunk"]["faults"] if record.get("shrunk") else "–"
-    return f"| `{mistake.name}` | {' | '.join(counts)} | {left} |"
-
-
-def cell(one: Any) -> str:
-    """Format a count, with an asterisk if Hypothesis started from the scenario's own faults."""
-    if one is None:
-        return "–"
-    if not one["kind"]:
-        return f"no ({one['count']:,})"
-    return f"{one['count']:,}{' *' if one['why'] == 'moved' else ''}"
-
-
-def write_pages() -> None:
-    """Write the tables between the markers of their documentation pages."""
+def write_page() -> None:
+    """Write the tables between the markers of their documentation page."""
     from splitbrain.sim.cluster.recorder import write_bytes_atomically
 
-    pages = {"seeded-bugs.md": list_tables(), "../benchmarks/README.md": results_table()}
-    for name, tables in pages.items():
-        before, rest = (DOCS / name).read_text(encoding="utf-8").split(BEGIN)
-        new = f"{before}{BEGIN}\n\n{tables}\n\n{END}{rest.split(END)[1]}"
-        write_bytes_atomically(DOCS / name, new.encode())
+    before, rest = PAGE.read_text(encoding="utf-8").split(BEGIN)
+    new = f"{before}{BEGIN}\n\n{list_tables()}\n\n{END}{rest.split(END)[1]}"
+    write_bytes_atomically(PAGE, new.encode())
 
 
 def main() -> int:
@@ -154,11 +126,11 @@ def main() -> int:
     parser.add_argument("--only", nargs="+", metavar="NAME", choices=list(SEEDED_BUGS))
     parser.add_argument("--seconds", type=float, default=60.0, help="time limit per search (60)")
     parser.add_argument("--write", action="store_true", help="store results that meet the target")
-    parser.add_argument("--page", action="store_true", help="only copy stored results to the docs")
+    parser.add_argument("--page", action="store_true", help="only list the seeded bugs in the docs")
     parser.add_argument("--json", action="store_true", help="print one JSON line per seeded bug")
     options = parser.parse_args()
     if options.page:
-        write_pages()
+        write_page()
         return 0
     missed = 0
     for name in options.only or [m.name for m in SEEDED_BUGS.values() if m.scenarios]:
@@ -168,7 +140,7 @@ def main() -> int:
         print(json.dumps({name: record}) if options.json else f"{name}: {row.note}", flush=True)
         if options.write and row.ok:  # a search cut short must not replace one that found it
             store_results(name, record)
-            write_pages()
+            write_page()
     return 1 if missed else 0
 
 

@@ -10,7 +10,7 @@ from functools import partial
 from inspect import getdoc
 from pathlib import Path
 
-from benchmarks.museum import list_tables, results_table
+from benchmarks.museum import list_tables
 from docs import check_reference, command_reference, scenario_reference
 from docs.api_reference import api_page
 from docs.excerpts import excerpt
@@ -138,14 +138,13 @@ def classic_bug_table() -> str:
 
 
 BLOCKS: dict[str, dict[str, Callable[[], str]]] = {
-    "../benchmarks/README.md": {"measured": results_table},
+    "benchmarks.md": {"generated matrix": classic_bug_table},
     "checkers.md": {
         "generated checks": check_table,
         "generated metrics": metric_table,
         "generated metric details": check_reference.metric_details,
         "generated invariants": invariant_table,
     },
-    "classic-bugs.md": {"generated matrix": classic_bug_table},
     "classroom.md": {"generated lessons": lesson_table},
     "cli.md": {
         "generated commands": command_reference.command_table,

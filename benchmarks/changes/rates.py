@@ -23,7 +23,7 @@ from splitbrain.scenarios.runner import run_scenario
 
 SECONDS = 40
 ENOUGH = 10  # failing seeds; a common bug needs no closer look
-KINDS = ("aimed case", "environment", "storm", "plain")
+KINDS = ("targeted case", "environment", "storm", "plain")
 
 
 class Trial(NamedTuple):
@@ -37,7 +37,7 @@ class Trial(NamedTuple):
 
 @dataclass(frozen=True)
 class Rates:
-    """The seeds that were tried for one bug, after ``setup_s`` for loading and the pilots."""
+    """The seeds that were tried for one bug, after ``setup_s`` for loading and the trial runs."""
 
     name: str
     setup_s: float
@@ -76,14 +76,14 @@ def kind_of_seed(drawn: Scenario) -> str:
     if drawn.environment is not None:
         return "storm" if drawn.is_storm else "environment"
     cases = set(AIMED_ENTRIES) - {SUBCLASS_SLACK}
-    return "plain" if cases.isdisjoint(drawn.raw.get("drawn") or ()) else "aimed case"
+    return "plain" if cases.isdisjoint(drawn.raw.get("drawn") or ()) else "targeted case"
 
 
 def measure_rates(case: Case, seconds: float = SECONDS, enough: int = ENOUGH) -> Rates:
     """Run seeds until ``enough`` of them have failed, or ``seconds`` of CPU time have passed."""
     began_s = time.process_time()
     scenario = sb.load(case.search, **case.settings)
-    scenario.for_seed(1)  # runs the pilot, which is no cost of the first seed's kind
+    scenario.for_seed(1)  # makes the trial run, which is no cost of the first seed's kind
     setup_s = time.process_time() - began_s
     trials: list[Trial] = []
     for seed in count(1):

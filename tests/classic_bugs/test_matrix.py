@@ -76,6 +76,7 @@ def test_bug_needs_a_fault(cell):
 @pytest.mark.long
 def test_commands_of_the_manual_exit_as_shown(tmp_path):
     folder = shutil.copytree(FOLDER, tmp_path / FOLDER.name)
-    assert commands("classic-bugs")
-    for line, output in commands("classic-bugs"):
+    shown = [(line, output) for line, output in commands("benchmarks") if line.startswith("fuzz ")]
+    assert shown
+    for line, output in shown:
         check_command(line, output, folder)

@@ -57,7 +57,6 @@ PLACEHOLDER = re.compile(
 TOO_LONG = re.compile(r"--num-seeds 10000|nodes=10,40,70,100")
 NOT_RUN = (
     "benchmarks",
-    "classic-bugs",
     "cluster-reference",
     "reproduce",
     "servers",

@@ -1,10 +1,9 @@
-"""Stored mutation-testing results: they cover the registered seeded bugs, and are documented."""
+"""Stored mutation-testing results: they cover the registered seeded bugs."""
 
 from __future__ import annotations
 
 import pytest
 
-from benchmarks.museum import DOCS, results_row
 from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS
 from splitbrain.search.mutants.model_checker_models import MODELS
 from splitbrain.search.mutants.results import (
@@ -34,11 +33,6 @@ def test_every_check_has_caught_a_seeded_bug() -> None:
     assert unused == ["recovers", "jobs", "raft-logs", "maelstrom"]
     assert "does-not-ask-for-order" in caught_by(SEEDED_BUGS)["sequential"]
     assert "does-not-ask-for-order" not in caught_by(SEEDED_BUGS)["causal"]
-
-
-def test_documented_results_are_current() -> None:
-    page = (DOCS.parent / "benchmarks" / "README.md").read_text(encoding="utf-8")
-    assert [m.name for m in SHOWN if results_row(m) not in page] == []
 
 
 def test_search_effort_is_formatted_with_its_unit() -> None:

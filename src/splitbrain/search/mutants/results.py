@@ -1,7 +1,7 @@
 """Stored mutation-testing results: which tools found each seeded bug, and how quickly.
 
-``python -m benchmarks.museum --write`` measures them and writes ``found.json``. The documentation
-and ``splitbrain mistakes`` display them.
+``python -m benchmarks.museum --write`` measures them and writes ``found.json``.
+``splitbrain mistakes`` displays them.
 """
 
 from __future__ import annotations
