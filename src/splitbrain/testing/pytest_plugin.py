@@ -214,18 +214,9 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
         trace: bool = True,
         **changes: object,
     ) -> RunResult:
-        from splitbrain.scenarios.nemesis_auto.easy_cases import is_fault_free
         from splitbrain.scenarios.nemesis_auto.small_clusters import for_test
-        from splitbrain.search.campaign.decided_checks import DecidedChecks, lacks_nodes
-        from splitbrain.search.campaign.tally import (
-            decision_fields,
-            is_fault_free_seed,
-            is_vacuous,
-            tolerated_vacuous_runs,
-        )
         from splitbrain.testing.fixtures import ScenarioRunner
-        from splitbrain.testing.messages import caveat_row
-        from splitbrain.testing.pass_limits import record_run
+        from splitbrain.testing.seed_series import SeedSeries
 
         __tracebackhide__ = True
         current_tally(MARK).add()
@@ -245,51 +236,11 @@ def simulate(request: pytest.FixtureRequest, splitbrain_seed: int) -> Callable[.
             seeds = tuple(dict.fromkeys((*shown, *loaded.seeds)))
             runs.only_seed = splitbrain_seed
 
-        harsh: list[RunResult] = []  # the runs whose environment left too little to check
-        decided = DecidedChecks()
-
-        def run_seed(number: int) -> RunResult:
-            __tracebackhide__ = True
-            result = runs.run_loaded(loaded, number, trace)
-            if number == seeds[0] or not result.passed:
-                # Avoid the record_property fixture, which warns under the default junit_family.
-                request.node.user_properties.extend(runs.properties(result).items())
-            current_tally(MARK).caveat_rows.append({"seed": number, **caveat_row(result)})
-            record_run(current_tally(MARK).passed_runs, loaded, result, result.scenario.drawn)
-            if not must_pass:
-                return result
-            vacuous_seeds = request.config.stash[_VACUOUS]
-            vacuous_seeds.add(request.node, result)
-            decided.add(decision_fields(result))
-            # A vacuous run had too little activity for a verdict. It is excused if its seed is
-            # meant to have no faults while others have some, or if few runs are vacuous.
-            if seed is None and is_vacuous(result):
-                if is_fault_free_seed(result) and not all(map(is_fault_free, seeds)):
-                    return result
-                if is_fault_free_seed(result):
-                    vacuous_seeds.skip_if_among_others(request.node, result)
-                if result.scenario.environment is not None or lacks_nodes(decision_fields(result)):
-                    # It may be too harsh for a check, which the other seeds must then test.
-                    if len(seeds) > 1:
-                        harsh.append(result)
-                        return result
-                    vacuous_seeds.skip_if_among_others(request.node, result)
-                runs.vacuous.append(number)
-                if len(runs.vacuous) <= tolerated_vacuous_runs(len(seeds)):
-                    return result
-                if len(seeds) == 1:  # the test's other seeds are in other cases
-                    vacuous_seeds.skip_if_tolerable(request.node, result)
-            runs.require_pass(result)
-            return result
-
-        first = run_seed(seeds[0])
-        if must_pass:
-            for other in seeds[1:]:
-                run_seed(other)
-            for run in harsh:
-                if not decided.excuses(decision_fields(run)):
-                    runs.require_pass(run)
-        return first
+        vacuous_seeds = request.config.stash[_VACUOUS]
+        series = SeedSeries(runs, loaded, seeds, trace, current_tally(MARK), vacuous_seeds)
+        if not must_pass:
+            return series.run(seeds[0])
+        return series.require_passes(excuses_vacuous=seed is None)
 
     return _accepting_former_keywords(simulate)
 
