@@ -18,8 +18,9 @@ from splitbrain.scenarios.checks.transactions.owed_transactions import (
 )
 from splitbrain.scenarios.checks.transactions.resent_messages import Resend
 from splitbrain.scenarios.checks.transactions.transaction_names import name_transactions
+from splitbrain.scenarios.runs.combined_verdict import SERVICE_RESUMES
 from splitbrain.scenarios.runs.fault_entries import name_fault
-from splitbrain.scenarios.runs.result import SERVICE_RESUMES, RunResult
+from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.check.commit import format_tx_id
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.cluster import OperationRecord

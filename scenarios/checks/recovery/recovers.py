@@ -36,8 +36,8 @@ from splitbrain.scenarios.checks.recovery.recovery_period import describe_calls 
 from splitbrain.scenarios.checks.recovery.recovery_period import name_of as name_of
 from splitbrain.scenarios.checks.recovery.tolerance import Core, default_bound_us
 from splitbrain.scenarios.model import AUTO
+from splitbrain.scenarios.runs.combined_verdict import SERVICE_RESUMES
 from splitbrain.scenarios.runs.fault_entries import name_fault
-from splitbrain.scenarios.runs.result import SERVICE_RESUMES
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.faults.nemesis_spec import NemesisSpec

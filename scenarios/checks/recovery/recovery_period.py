@@ -27,10 +27,10 @@ from splitbrain.scenarios.checks.inputs.failed_operations import (
 from splitbrain.scenarios.checks.recovery import tolerance
 from splitbrain.scenarios.checks.recovery.tolerance import Core, default_bound_us
 from splitbrain.scenarios.process.client_settings import ClientSettings
+from splitbrain.scenarios.runs.combined_verdict import SERVICE_RESUMES
 from splitbrain.scenarios.runs.failed_admin_operations import is_administrative
 from splitbrain.scenarios.runs.fault_entries import name_fault
 from splitbrain.scenarios.runs.fitting_record import FITTED
-from splitbrain.scenarios.runs.result import SERVICE_RESUMES
 from splitbrain.scenarios.runs.supposed_faults import supposing_clause
 from splitbrain.scenarios.traffic.schedule import ClientLoops
 from splitbrain.sim.check.availability import first_fault_us

@@ -35,7 +35,8 @@ from splitbrain.scenarios.checks.measurement.metrics import measure, with_single
 from splitbrain.scenarios.checks.registry import attach
 from splitbrain.scenarios.checks.stores.histories import operations_of
 from splitbrain.scenarios.model import Scenario
-from splitbrain.scenarios.runs.result import RunResult, header
+from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.scenarios.runs.trace_header import header
 from splitbrain.scenarios.verdict import conclude
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.node_stops import collect_stops

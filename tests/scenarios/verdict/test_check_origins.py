@@ -13,7 +13,7 @@ from splitbrain.scenarios.loader import (
     load_scenario,
     read_raw,
 )
-from splitbrain.scenarios.runs.result import header
+from splitbrain.scenarios.runs.trace_header import header
 from splitbrain.scenarios.verdict.deadline_origins import origin_of
 
 pytestmark = pytest.mark.moderate

@@ -18,7 +18,8 @@ from splitbrain.report.explanation.model import Explanation
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.user_defined.docstrings import without_markup
-from splitbrain.scenarios.runs.result import FAULTS_TAKE_EFFECT, RunResult
+from splitbrain.scenarios.runs.combined_verdict import FAULTS_TAKE_EFFECT
+from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.check.result import Result, Violated
 from splitbrain.sim.faults.plan import describe
 from splitbrain.sim.units import format_duration

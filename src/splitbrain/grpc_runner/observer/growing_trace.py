@@ -17,7 +17,7 @@ from splitbrain.scenarios.checks.recovery import recovers
 from splitbrain.scenarios.checks.registry import attach
 from splitbrain.scenarios.loader import parse_scenario_plan
 from splitbrain.scenarios.model import Scenario
-from splitbrain.scenarios.runs.result import header
+from splitbrain.scenarios.runs.trace_header import header
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.stream import record_stream_order
 from splitbrain.sim.cluster import Cluster

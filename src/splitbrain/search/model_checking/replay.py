@@ -16,7 +16,8 @@ from splitbrain.protocols.values import MS, NodeId
 from splitbrain.scenarios.checks.evaluation import evaluate_checks
 from splitbrain.scenarios.checks.registry import attach
 from splitbrain.scenarios.model import Scenario
-from splitbrain.scenarios.runs.result import RunResult, header
+from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.scenarios.runs.trace_header import header
 from splitbrain.search.model_checking.models import limits, model_of_scenario
 from splitbrain.sim.check.result import Result, Violated
 from splitbrain.sim.check.stream import record_stream_order

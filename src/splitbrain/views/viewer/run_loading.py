@@ -19,8 +19,8 @@ import msgspec
 from splitbrain.protocols.contract import declaration_of
 from splitbrain.report.explanation.explainer import explain
 from splitbrain.report.run_timeline.record import RunRecord, record_run, untraced_of
-from splitbrain.scenarios.runs.result import header
 from splitbrain.scenarios.runs.run_directory import RESULT, StoredRun, read_result, trace_file
+from splitbrain.scenarios.runs.trace_header import header
 from splitbrain.sim.cluster.recorder import Recorder, encode_json
 from splitbrain.sim.trace.read import read_trace
 from splitbrain.sim.validation import FieldError
