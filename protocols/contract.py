@@ -102,7 +102,7 @@ def contract(
 ) -> Callable[[C], C]:
     """State the properties of a process class, or tell the built-in checks about your names.
 
-    A search of the class or of a subclass checks its properties, and so do ``checks: auto``,
+    Fuzzing the class or a subclass checks its properties, and so do ``checks: auto``,
     ``explore`` and ``scenarios(cls)``. A scenario that lists its checks has only those.
 
     Checks find observations and fields by the names that docs/contracts.md documents, such as

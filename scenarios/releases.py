@@ -26,13 +26,14 @@ stay. With ``release`` up to the one given, the checks differ from today's as fo
     ``loss_until`` ends neither a ``burst`` nor the losses in ``topology``. Under ``nemesis: auto``,
     each repetition of a listed fault needs an effect of its own.
 0.9 (`Release.demands_service`, `Release.fits_activity_to_faults`)
-    ``tolerates: auto`` has no effect, so there are no suppositions and no late transactions.
+    ``tolerates: auto`` has no effect, so no seed is rerun with permanent faults, and there are no
+    late transactions.
     ``checks: auto`` demands neither catch-up nor the detection of a node that later returns. It
     derives no bound for a detector under a clock offset, or if some nodes have no direct link.
 1.0 (`Release.demands_service_with_unusual_settings`, `Release.forbids_constant_refusal`,
 `Release.reads_back_transactions`, `Release.allows_for_clocks`, `Release.checks_unknown_bounds`,
 `Release.checks_leases_under_drift`)
-    A subclass of Raft owes no service under a lasting fault with pinned clients, short sessions,
+    A subclass of Raft need not serve under a lasting fault with pinned clients, short sessions,
     learners, changing voters, or ``max_uncommitted`` without ``check_quorum``. A subclass may
     always refuse a type of operation. Late transactions read nothing back, messages may be resent
     for ever, and ``fuzz-two-phase-commit`` has no late transactions. ``checks: auto`` derives no
@@ -41,9 +42,9 @@ stay. With ``release`` up to the one given, the checks differ from today's as fo
 1.1 (`Release.omits_check_of_unread_writes`, `Release.checks_all_unknown_bounds`,
 `Release.controls_own_deadlines`, `Release.spares_loopback`)
     Under ``checks: auto``, ``linearizable`` is inconclusive for a script that never reads, and
-    catch-up, termination and timely detection are left out if no bound is known. A search's
-    deadlines get a control only for a subclass with other parameters. A one-way partition has an
-    effect even if it meets only a node's messages to itself.
+    catch-up, termination and timely detection are left out if no bound is known. A missed
+    deadline of a fuzzing scenario is compared with the bundled class only for a subclass with other
+    parameters. A one-way partition has an effect even if it meets only a node's messages to itself.
 
 If a scenario without the key fails, but passes with the defaults that `Release.derives_timing` and
 `Release.interleaves_backlog` replaced, its report says so and names the former values.

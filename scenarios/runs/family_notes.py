@@ -56,7 +56,7 @@ def family_remark(
     """Say as what the protocol is tested and, unless a failure shows it, what that demands."""
     demands = [demand for spec in scenario.checks if (demand := _demand(spec))]
     is_general = family is Family.ANY
-    note = "tested by the general search" if is_general else f"tested as {family.noun}"
+    note = "tested by fuzz-any" if is_general else f"tested as {family.noun}"
     if demands:
         subject = ": it" if is_general else ", which"
         note += f"{subject} must {join_with_and(list(dict.fromkeys(demands)))}"

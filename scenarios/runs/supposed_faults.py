@@ -24,9 +24,9 @@ def describe_supposition(plan: Iterable[Fault]) -> str:
         return ""
     which = "this fault was" if len(faults) == 1 else "these faults were"
     return (
-        "This run is a supposition. In the original run, clients were still waiting while a fault "
-        f"that later ended was in force. So {which} made to last, and any later ones were left "
-        f"out: {'; '.join(map(describe, faults))}."
+        "This is a rerun with permanent faults. In the original run, clients were still waiting "
+        f"while a fault that later ended was in force. So {which} made to last, and any later ones "
+        f"were left out: {'; '.join(map(describe, faults))}."
     )
 
 

@@ -43,7 +43,7 @@ def choose_family(changes: Mapping[str, Any], path: Path = ()) -> Family:
     if found.calls:
         commands = "".join(f"\n  {_command(family, protocol)}" for family in found.calls)
         fitting = join_with_and([family.noun for family in found.calls])
-        hint = f"in a pilot, it behaves as {fitting}, so choose one:{commands}"
+        hint = f"in a trial run, it behaves as {fitting}, so choose one:{commands}"
         raise FieldError(protocol, "a protocol of one family", path=path, hint=hint)
     if isinstance(protocol, str) and (hint := _command_with_kinds(protocol)):
         raise NoFamilyError(protocol, "a whole protocol", path=path, hint=hint)
@@ -77,8 +77,8 @@ def _what_is_missing(name: str, changes: Mapping[str, Any]) -> str:
     kinds = format_flow({"KIND": name, missing[0]: "MODULE:CLASS"})
     return (
         f"it needs {join_with_and(missing)}. If that is another kind of node, name a "
-        f"search, such as fuzz-any or fuzz-store, with --set 'protocol={kinds}'. Otherwise give it "
-        f"a default, or replace each VALUE:\n  {command}"
+        f"fuzzing scenario, such as fuzz-any or fuzz-store, with --set 'protocol={kinds}'. "
+        f"Otherwise give it a default, or replace each VALUE:\n  {command}"
     )
 
 

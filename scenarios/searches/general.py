@@ -28,7 +28,7 @@ say what must hold, as a function of the cluster's state:
   @sb.contract(always=[agreement])
   @sb.process
   class ...
-A store, a failure detector, gossip and atomic commit need none; see docs/searches.md"""
+A store, a failure detector, gossip and atomic commit need none; see docs/nemesis.md#families"""
 _OBSERVATIONS = {
     "agreement": ("Proposed", "Chosen", "Decided"),
     "mutual-exclusion": ("Entered", "Left"),

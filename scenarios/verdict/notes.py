@@ -192,7 +192,7 @@ class Notes:
             return _Note(outcome.text, outcome.caveat)
         if recovery.core is not None and recovery.core.stranded_clients:
             clients = format_nodes(sorted(recovery.core.stranded_clients))
-            text = f"no service is owed to {clients}, which cannot reach all servers that may lead"
+            text = f"{clients} cannot reach all servers that may lead, and so need not be served"
             return _Note.of(Caveat("service-not-owed", text))
         for outcome in self._outcomes.values():
             if outcome.caveat is not None:

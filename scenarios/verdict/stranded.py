@@ -65,7 +65,7 @@ class Stranded(Experiment):
         try:
             again = simulator.run_variant(without_injections(run), run.seed, plan=kept)
         except CannotRun:
-            return self.skip("the control cannot be simulated")
+            return self.skip("the run without faults cannot be simulated")
         control = _calls_by_subject(again, self.healed_us)
         named = [one for one in failing if any(map(has_succeeded, control.get(one, ())))]
         # If a key is stranded as a whole, its single types of operation add nothing.

@@ -64,7 +64,7 @@ LIMITS = {
     ),
     "caveat": Limit(
         "protocol: two-phase-commit\nchecks: auto\nfaults: [{at: 1015ms, crash: n1}]\n",
-        "no service is owed",
+        "no service is required",
     ),
     "lossless clients": Limit(
         "protocol: raft\nnodes: 3\nduration: 1s\nlink: {latency: 1ms, duplicate: 1%}\n"

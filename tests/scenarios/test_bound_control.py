@@ -47,7 +47,7 @@ def test_a_campaign_names_the_bound_and_does_not_pass():
     result = sb.campaign("fuzz-raft", protocol=own.HoardingRaft, seeds=2, **PLAIN)
     summary = result.summary
     assert summary["verdict"] == "unknown"
-    assert any("convicted nobody" in note and "4.5s" in note for note in summary["notes"])
+    assert any("not counted as a violation" in note and "4.5s" in note for note in summary["notes"])
 
 
 def test_the_advised_override_works_although_some_seeds_lack_the_check():

@@ -42,7 +42,7 @@ def test_a_stall_under_a_fault_that_healed_is_violated_as_a_supposition():
         ("pause", 510_000),
         ("crash", None),
     ]
-    assert str(run).startswith("This run is a supposition.")
+    assert str(run).startswith("This is a rerun with permanent faults.")
     assert "a random follower crashes at 1s" in run.supposition == run.to_json()["supposition"]
     assert run.verdict.why.count("supposing that the crash at 1s had lasted") == 1
 
@@ -98,7 +98,7 @@ def test_an_exception_in_a_supposition_says_that_it_is_one():
     protocol = "tests.scenarios.checks.changed_rafts:RaisesOnBacklog"
     with pytest.raises(sb.RunError) as raised:
         sb.run(HEALED, protocol=protocol, trace=False)
-    assert "This run is a supposition." in " ".join(raised.value.__notes__)
+    assert "This is a rerun with permanent faults." in " ".join(raised.value.__notes__)
 
 
 @pytest.mark.slow
@@ -115,15 +115,15 @@ def test_a_supposition_fails_when_replayed_shrunk_and_pasted_and_passes_once_fix
     folder = tmp_path / "run"
     sb.run(HEALED, out=folder)
     replayed = CliRunner().invoke(main, ["replay", str(folder)])
-    assert replayed.output.startswith("This run is a supposition.")
+    assert replayed.output.startswith("This is a rerun with permanent faults.")
     assert "IDENTICAL" in replayed.output
 
     shrunk = CliRunner().invoke(
         main, ["shrink", str(folder), "--runs", "12", "--out", str(tmp_path / "shrunk")]
     )
-    assert shrunk.stdout.startswith("This run is a supposition."), shrunk.output
+    assert shrunk.stdout.startswith("This is a rerun with permanent faults."), shrunk.output
     small = sb.run(tmp_path / "shrunk" / "minimal.yaml")
-    assert len(small.plan) == 1 and str(small).startswith("This run is a supposition.")
+    assert len(small.plan) == 1 and str(small).startswith("This is a rerun with permanent faults.")
     assert small.verdict.verdict == "violated"
 
     pasted = ast.literal_eval(repr(minimize(HEALED, 1).example))

@@ -148,8 +148,9 @@ class CheckHints:
         why = f"auto knows the guarantees of the core protocols only ({names}), so list the checks"
         if not any(under_test(cls).family for cls in self.kinds.classes):
             why = (
-                "auto knows a protocol of your own only if it declares its properties, or a pilot "
-                "shows what it promises, as for a store or a failure detector, so list the checks"
+                "auto knows a protocol of your own only if it declares its properties, or a trial "
+                "run shows what it promises, as for a store or a failure detector, so list the "
+                "checks"
             )
         usual = [name for name in _USUAL_CHECKS if name in self._specific]
         if not usual or self._is_bundled:  # a bundled protocol's scenarios show what it promises

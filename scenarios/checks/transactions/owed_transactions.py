@@ -211,4 +211,4 @@ class OwedTransactions:
             return ""
         if self._blocked:
             needs.append(f"a key that is locked in doubt at {format_nodes(self._blocked)}")
-        return f"no service is owed to a transaction that needs {', or '.join(needs)}"
+        return f"no service is required for a transaction that needs {', or '.join(needs)}"

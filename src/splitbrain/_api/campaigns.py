@@ -162,7 +162,7 @@ def campaign(
 
     Args:
         wanted: The scenario, in any form that `load` accepts. A process class stands for its
-            search, such as ``"fuzz-raft"`` or ``"fuzz-store"``.
+            fuzzing scenario, such as ``"fuzz-raft"`` or ``"fuzz-store"``.
         seeds: A count N for seeds 1 to N, or the seeds themselves.
         metrics: Metrics to plot, such as ``"qos.phi.t_d"``. Defaults to the main ones.
         workers: The number of processes, or ``"auto"`` for one per CPU. With more than one, a

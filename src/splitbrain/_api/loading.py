@@ -41,9 +41,10 @@ _IN_A_DICT = (
 def load(scenario: str | Path | Mapping[str, Any] | Scenario | type, /, **changes: Any) -> Scenario:
     """Load and validate a scenario. Every function that takes a scenario accepts these forms.
 
-    A process class, or its ``module:Class``, stands for its search: for a subclass of the bundled
-    Raft, ``sb.load(MyRaft)`` is ``sb.load("fuzz-raft", protocol=MyRaft)``. A class written from
-    scratch gets the search of a store, a failure detector, gossip or atomic commit.
+    A process class, or its ``module:Class``, stands for its fuzzing scenario: for a subclass of the
+    bundled Raft, ``sb.load(MyRaft)`` is ``sb.load("fuzz-raft", protocol=MyRaft)``. A class written
+    from scratch gets the scenario for a store, a failure detector, gossip or atomic commit, or else
+    ``fuzz-any``.
 
     A dict has the keys of a scenario file; ``protocol``, ``nodes`` and ``duration`` are required.
     Where a file says ``module:name``, a dict may hold the module-level class or function itself.
@@ -69,7 +70,7 @@ def load(scenario: str | Path | Mapping[str, Any] | Scenario | type, /, **change
     Raises:
         ScenarioError: If the scenario is missing or invalid. It lists every validation error.
         ArgumentError: If a class or function cannot be imported by name, such as a lambda, or if
-            a class that has no search is given as the scenario.
+            no fuzzing scenario fits a class that is given as the scenario.
 
     Example:
         ::
@@ -136,7 +137,7 @@ def _suggest_search(wanted: Mapping[str, Any], error: ScenarioError) -> None:
     else:
         arguments = protocol.__name__
     allowed = "a whole scenario, with the keys protocol, nodes and duration"
-    hint = f"to let a search choose the nodes, calls and faults, write:\n  sb.campaign({arguments})"
+    hint = f"to let each seed draw the nodes, calls and faults, write:\n  sb.campaign({arguments})"
     problem = Problem(error.problems[0].file, 0, 0, "", list(wanted), allowed, hint)
     # The keys that are missing stay listed, unless the dict is no scenario at all.
     missing = [] if protocol is wanted else error.problems

@@ -67,7 +67,7 @@ class ShrinkResult:
         story: The text of ``explanation``, with one event per line.
         raw: The minimized scenario as a dict.
         sizes: The numbers of faults, calls, nodes and messages, each as (before, after).
-        stopped_by: The budget that ended the search early, or None.
+        stopped_by: The budget that ended the shrinking early, or None.
         runs: The number of candidates that were simulated.
         candidates: The number of candidates considered, including cached ones.
         files: The paths of the files written to ``out``, by file name.
@@ -93,7 +93,7 @@ class ShrinkResult:
 
     @property
     def complete(self) -> bool:
-        """False if a budget ended the search, so the scenario might shrink further."""
+        """False if a budget ran out, so the scenario might shrink further."""
         return self.stopped_by is None
 
     @property
@@ -212,7 +212,7 @@ def shrink(
         other_seeds: The number of other seeds with which to retry a smaller scenario that passes.
             Removing something shifts the random draws, which can hide the failure by chance.
         out: A folder for ``minimal.yaml``, ``test_minimal.py``, ``story.txt`` and
-            ``explanation.json``. Repeating the call resumes a search that was stopped.
+            ``explanation.json``. Repeating the call continues where it stopped.
         fresh: Ignore the progress stored in ``out``.
         trust: Allow importing the Python modules that a stored result needs: from a run's own
             folder, or from the directory in which a campaign was started, if that is not the

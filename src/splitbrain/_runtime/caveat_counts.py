@@ -36,8 +36,8 @@ _KEYED_KINDS = {
     "stuck-follower": _KeyedKind("stuck_follower", "a follower ends stuck in {runs}; {example}"),
     "unfair-bound": _KeyedKind(
         "unfair_bound",
-        "a time bound convicted nobody in {runs}; {example}. To check it, give a bound of your own "
-        "with `--set checks.CHECK.bound=DURATION`",
+        "a missed time bound was not counted as a violation in {runs}; {example}. To check it, "
+        "give a bound of your own with `--set checks.CHECK.bound=DURATION`",
     ),
 }
 _SNAPSHOT_ASSUMED = "a log lost its first entries, which raft-logs takes for a snapshot"

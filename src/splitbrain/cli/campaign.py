@@ -136,10 +136,10 @@ def command(
 ) -> None:
     """Fuzz a scenario with many seeds, and report failures, their rates and coverage.
 
-    Your process class, given as module:Class, needs no scenario. A subclass stands for the search
-    of its bundled protocol: changes:MyRaft means fuzz-raft --set protocol=changes:MyRaft. A class
-    written from scratch is tested as a store, a failure detector, gossip or atomic commit, or else
-    against the properties that it states.
+    Your process class, given as module:Class, needs no scenario. A subclass gets the fuzzing
+    scenario of its bundled protocol: changes:MyRaft means fuzz-raft --set protocol=changes:MyRaft.
+    A class written from scratch is tested as a store, a failure detector, gossip or atomic commit,
+    or else against the properties that it states.
 
     With `nemesis: auto`, each seed gets faults of its own. By default, seeds 1 to 1,000 run, or 1
     to 20 with real servers. The lowest failing seed is explained as soon as it is known (on stderr

@@ -148,7 +148,7 @@ def command(
     """Run a bundled scenario (see splitbrain list) or a scenario file.
 
     A file or link shared from the browser lab (splitbrain site) also works. Your process class,
-    given as module:Class, runs one seed of its search, as under splitbrain fuzz.
+    given as module:Class, runs one seed of its fuzzing scenario, as under splitbrain fuzz.
 
     Prints a timeline of what happened, and the verdict. Stores the trace, the result, the scenario,
     the faults, a viewer (view.html) and, if matplotlib is installed, a plot in runs/NAME-seedN-….

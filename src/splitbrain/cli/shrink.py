@@ -114,7 +114,7 @@ def command(
     """Minimize a failing run: remove the faults, operations and nodes it does not need to fail.
 
     Writes minimal.yaml, test_minimal.py, story.txt and explanation.json. Repeat the command to
-    resume a stopped search.
+    continue where it stopped.
 
     Given a campaign's folder, shrinks one failure of each kind into a subfolder of its own,
     beginning with the one that `fuzz` explained first. The limits --runs and --time apply to each

@@ -89,7 +89,7 @@ class ScenarioMachine(MachineBase):
         cluster: The simulated cluster. ``cluster.nodes[id].process`` is a node's state. If
             ``cluster.nodes[id].up`` is false, only its durable fields are left.
         time_scale_us: The time that the protocol needs to notice a failure, which is about its
-            longest timeout. A pilot run measures it, unless the scenario has ``time_scale``.
+            longest timeout. A trial run measures it, unless the scenario has ``time_scale``.
     """
 
     scenario: ClassVar[Mapping[str, Any]]

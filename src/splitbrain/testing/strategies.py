@@ -37,7 +37,7 @@ def scenarios(*subject: Argument[Subject], **keys: Any) -> st.SearchStrategy[Raw
     and ``draw``, under its nemesis or else ``nemesis: auto``. Given a protocol, it generates a link
     and faults, and takes everything else from ``keys``.
 
-    A class that declares properties with `contract` stands for its search, as it does for `fuzz`.
+    A class that declares properties with `contract` gets its fuzzing scenario, as under `fuzz`.
     If you pass ``workload``, ``traffic`` or ``faults``, it is treated like any protocol, and its
     properties are the default ``checks``.
 
@@ -49,7 +49,7 @@ def scenarios(*subject: Argument[Subject], **keys: Any) -> st.SearchStrategy[Raw
     * Your class gets only their sizes, links, client load, faults and checks. A subclass of the
       bundled class also gets their parameters, administrative operations and invariants.
     * The load, the faults and the checks' deadlines are multiples of your time scale, which is
-      about your longest timeout. A pilot run measures it, unless you pass ``time_scale``.
+      about your longest timeout. A trial run measures it, unless you pass ``time_scale``.
       ``"fuzz-phi-accrual"`` gives some links a jitter of half a time scale.
     * With a class for each node kind, a kind such as ``coordinator`` gets one node if another class
       has a parameter ``coordinator: NodeId``. Other kinds get several, unless you pass ``nodes``.

@@ -97,7 +97,7 @@ class Spinner:
 
 def test_pilot_that_hangs_stops_the_campaign():
     scenario = {"protocol": Spinner, "nodes": 2, "nemesis": "auto", "duration": "1s"}
-    with pytest.raises(CampaignError, match=r"pilot run .* timed out"):
+    with pytest.raises(CampaignError, match=r"trial run .* timed out"):
         sb.campaign(scenario, 2, seed_time="50ms")
 
 

@@ -54,7 +54,7 @@ def with_pilot(
     if "pilot" not in row:
         where = "".join(f" (at {place})" for place in row["failures"][0]["traceback"][-1:])
         raise CampaignError(
-            f"the pilot run of `nemesis: auto` failed: {row['why']}{where}. It runs seed 0 "
+            f"the trial run of `nemesis: auto` failed: {row['why']}{where}. It runs seed 0 "
             "without the nemesis, and then with one crash or partition"
         )
     scenario.draw.set_pilot(scenario, pickle.loads(row["pilot"]))

@@ -323,9 +323,9 @@ def _check(sweep: Sweep) -> None:
         _refuse_range_of_nodes(path, values)
         if path.partition(".")[0] == "protocol" and follows_pilot(sweep.raw):
             raise CampaignError(
-                f"{path}: the search of a class written from scratch has that class's commands, "
-                "checks and times, so it cannot test another; fuzz each class, or sweep a file "
-                "with `checks: auto`"
+                f"{path}: the fuzzing scenario of a class written from scratch has that class's "
+                "commands, checks and times, so it cannot test another; fuzz each class, or sweep "
+                "a file with `checks: auto`"
             )
         if paths.count(path) > 1:
             raise CampaignError(f"{path} is varied twice; give all its values in one list")
