@@ -257,6 +257,13 @@ def test_links_and_anchors_exist() -> None:
         assert dead_links(page) == [], page
 
 
+# A released fuzzing scenario keeps its checksum, so a comment in it cannot follow a merged page.
+RELEASED_COMMENTS = {
+    ("scenarios/hunts/fuzz-raft.yaml", "recovery.md", ""),
+    ("scenarios/searches/frozen/1.1/fuzz-raft.yaml", "recovery.md", ""),
+}
+
+
 @pytest.mark.slow
 def test_pages_that_the_code_names_exist() -> None:
     named = re.compile(r"(?<![\w/])docs/([\w-]+\.md)(?:#([\w-]+))?")
@@ -271,8 +278,8 @@ def test_pages_that_the_code_names_exist() -> None:
                 for page, anchor in named.findall(text) if "docs/" in text else ():
                     target = DOCS / page
                     if not target.exists() or (anchor and anchor not in anchors(target)):
-                        broken.append((str(path.relative_to(ROOT)), page, anchor))
-    assert broken == []
+                        broken.append((path.relative_to(ROOT).as_posix(), page, anchor))
+    assert set(broken) <= RELEASED_COMMENTS
 
 
 NAMED_RELEASE = re.compile(r'(?i:releases?:? "?|since |before )\d\.\d+(?!\d| ?(?:s|ms|%)\b)')

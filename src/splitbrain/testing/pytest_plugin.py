@@ -305,7 +305,7 @@ def pytest_runtest_call(item: pytest.Item) -> None:
     if not ran and item.get_closest_marker(MARK) and not _reads_the_seed(item):
         problem = (
             f"@pytest.mark.{MARK} runs nothing by itself, and the test ran no simulation or "
-            "search; request the fixture simulate or explore and call it, or remove the marker"
+            "model check; request the fixture simulate or explore and call it, or remove the marker"
         )
         # A module's or class's marker also reaches the tests that were never meant to simulate.
         inherited = all(mark.name != MARK for mark in item.own_markers)
