@@ -1,1 +1,1 @@
-"""What the front ends say about a scenario's settings. No run or verdict depends on it."""
+"""What the front ends say about a scenario's settings. The runner does not use it."""
