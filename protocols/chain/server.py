@@ -47,6 +47,7 @@ from splitbrain.protocols.client import fail, ok
 from splitbrain.protocols.clients.messages import NOT_LEADER, Request, Response
 from splitbrain.protocols.clients.timestamps import add_timestamp, split_timestamp
 from splitbrain.protocols.consensus.raft.sessions import Session, execute_unless_duplicate
+from splitbrain.protocols.differences import describe_difference
 from splitbrain.protocols.machines import KeyValueStore, Machine, is_read_only
 from splitbrain.protocols.spec import check_parameter_minimums
 
@@ -332,5 +333,8 @@ def updates_propagate(state: Any) -> str | None:
         if (last := max((one.done, *one.early))) > predecessor.done:
             return f"{node} holds update {last}, which its predecessor {predecessor.me} lacks"
         if one.done == predecessor.done and one.sessions != predecessor.sessions:
-            return f"{node} and {predecessor.me} differ after {one.done} updates"
+            where = describe_difference(
+                "sessions", node, one.sessions, predecessor.me, predecessor.sessions
+            )
+            return f"{node} and {predecessor.me} differ after {one.done} updates: {where}"
     return None

@@ -49,6 +49,7 @@ from splitbrain.protocols.client import Outcome, fail, info
 from splitbrain.protocols.clients.messages import NOT_LEADER, STEPPED_DOWN, Request, Response
 from splitbrain.protocols.consensus.paxos import NO_BALLOT, Ballot
 from splitbrain.protocols.consensus.raft.sessions import Session, execute_unless_duplicate
+from splitbrain.protocols.differences import describe_difference
 from splitbrain.protocols.election.leading import Role
 from splitbrain.protocols.election.observations import BecameLeader, SteppedDown
 from splitbrain.protocols.machines.kv import KeyValueStore
@@ -485,11 +486,13 @@ def votes_match_ballots(state: Any) -> str | None:
     For the check `always`. An acceptor whose promise is below its vote would let an older ballot
     overwrite that vote, but a second value is chosen only after several more faults.
     """
-    values: dict[tuple[int, Ballot], Value] = {}
+    first: dict[tuple[int, Ballot], tuple[NodeId, Value]] = {}
     for node, server in state.items():
         for slot, vote in server.accepted.items():
             if vote.ballot > server.ballot:
                 return f"{node} accepted {vote.ballot} for slot {slot} but promised {server.ballot}"
-            if values.setdefault((slot, vote.ballot), vote.value) != vote.value:
-                return f"{node} accepted a second value in {vote.ballot} for slot {slot}"
+            other, value = first.setdefault((slot, vote.ballot), (node, vote.value))
+            if value != vote.value:
+                where = describe_difference("value", node, vote.value, other, value)
+                return f"{node} accepted a second value in {vote.ballot} for slot {slot}: {where}"
     return None

@@ -42,6 +42,7 @@ from splitbrain.protocols.api import (
 )
 from splitbrain.protocols.client import fail, info
 from splitbrain.protocols.clients.messages import NO_QUORUM, Request, Response
+from splitbrain.protocols.differences import describe_difference
 from splitbrain.protocols.machines import kv
 from splitbrain.protocols.replication.dynamo_copies import (
     NO_VERSIONS,
@@ -367,5 +368,10 @@ def replicas_agree(state: Any) -> str | None:
             for other in one.replicas_of_key(key):
                 there = up[other].copies.get(key, NO_VERSIONS) if other in up else held
                 if there != held and not (held.death is not None and there == NO_VERSIONS):
-                    return f"{key}: {node} holds {held.value!r}, {other} {there.value!r}"
+                    path = f"copies[{key}]"
+                    if held.value == there.value:  # only their versions differ
+                        return describe_difference(path, node, held, other, there)
+                    return describe_difference(
+                        f"{path}.value", node, held.value, other, there.value
+                    )
     return None

@@ -17,6 +17,7 @@ from copy import copy
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain.protocols.contract import field_of, has_role, kind_of
+from splitbrain.protocols.differences import describe_difference
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Result, Violated
 from splitbrain.sim.check.step_watchers import add_after_step_callback
@@ -248,7 +249,8 @@ class AcceptorMonitor:
         self.evidence.count(_ONE_VALUE, 1 if len(votes) > 1 else 0)
         other = next((name for name, value in votes.items() if value != accepted), None)
         if other is not None:
-            what = f"and {other} accepted different values in ballot {ballot}"
+            where = describe_difference("value", node.id, accepted, other, votes[other])
+            what = f"and {other} accepted different values in ballot {ballot}: {where}"
             self._violate(_ONE_VALUE, node, event, what, "accepted", [ballot], other)
         elif len(votes) > self.servers // 2:
             if not self.chosen:

@@ -20,6 +20,7 @@ from types import SimpleNamespace
 from typing import Any
 
 from splitbrain.protocols.contract import field_of, has_role
+from splitbrain.protocols.differences import describe_difference
 from splitbrain.protocols.values import Log, Map, NodeId
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.replicated_log import FIELDS
@@ -146,7 +147,7 @@ def _slot_properties(model: Model) -> list[Property]:
     properties = [
         always("one value a place", _check_chosen_values_agree),
         _chosen_is_final_property(),
-        witness("something is chosen", lambda state: any(map(len, _logs_of_chosen_values(state)))),
+        witness("something is chosen", lambda state: any(one.chosen for one in _learners(state))),
     ]
     if _count_servers(model, lambda process: has_role(process, "chosen")) > 1:
         properties.append(witness("two servers learn a value", _is_learned_twice))
@@ -177,7 +178,7 @@ def _count_servers(model: Model, is_server: Callable[[Any], bool]) -> int:
 
 
 def _is_learned_twice(state: State) -> bool:
-    return bool(sum(log.last_index > 0 for log in _logs_of_chosen_values(state)) > 1)
+    return bool(sum(one.chosen.last_index > 0 for one in _learners(state)) > 1)
 
 
 def _is_commit_replicated(state: State) -> bool:
@@ -205,11 +206,20 @@ def _servers_with_indexed_machine(processes: Iterable[Any]) -> list[Any]:
     ]
 
 
+def _describe_field(state: State, field: str, process: Any, other: Any) -> str:
+    """Say where a field of two of the state's processes differs."""
+    names = {id(one): node for node, one in state.items()}
+    return describe_difference(
+        field, names[id(process)], getattr(process, field), names[id(other)], getattr(other, field)
+    )
+
+
 def _machine_properties(model: Model) -> tuple[Property, ...]:
     def compare_machines(state: State) -> str | None:
         for server, other in combinations(_servers_with_indexed_machine(state.processes), 2):
             if server.last_applied == other.last_applied and server.machine != other.machine:
-                return f"two servers have different state machines at index {server.last_applied}"
+                where = _describe_field(state, "machine", server, other)
+                return f"two servers have different states at index {server.last_applied}: {where}"
         return None
 
     def is_changed(state: State) -> bool:  # the first server to apply a write differs from the rest
@@ -260,7 +270,7 @@ def _unindexed_machine_property() -> Property:
     return always(EQUAL_STATES, find_doubt, stable=True, memory=memory)
 
 
-def _logs_of_chosen_values(state: State) -> list[Any]:
+def _learners(state: State) -> list[Any]:
     learners: list[Any] = [process for process in state.processes if has_role(process, "chosen")]
     for process in learners:
         if not isinstance(process.chosen, Log):
@@ -268,14 +278,15 @@ def _logs_of_chosen_values(state: State) -> list[Any]:
             raise _unreadable_state_error(
                 process, f"model checking needs `chosen` as a Log; got a {given}"
             )
-    return [process.chosen for process in learners]
+    return learners
 
 
 def _check_chosen_values_agree(state: State) -> str | None:
-    for log, other in combinations(_logs_of_chosen_values(state), 2):
-        slot = log.shared_prefix(other) + 1
-        if slot <= min(log.last_index, other.last_index):
-            return f"{log[slot]} and {other[slot]} were chosen for slot {slot}"
+    for one, other in combinations(_learners(state), 2):
+        slot = one.chosen.shared_prefix(other.chosen) + 1
+        if slot <= min(one.chosen.last_index, other.chosen.last_index):
+            where = _describe_field(state, "chosen", one, other)
+            return f"two values were chosen for slot {slot}: {where}"
     return None
 
 
@@ -291,11 +302,13 @@ def _chosen_is_final_property() -> Property:
                 yield Entry("observation", step.node, Chosen(slot, new[slot]))
 
     def find_violation(entries: Entries) -> str | None:
-        first: dict[int, Any] = {}
+        first: dict[int, tuple[NodeId, Any]] = {}
         for entry in entries:
             slot, value = entry.what.slot, entry.what.value
-            if first.setdefault(slot, value) != value:
-                return f"{first[slot]} and {value} were chosen for slot {slot}"
+            other, earlier = first.setdefault(slot, (entry.node, value))
+            if earlier != value:
+                where = describe_difference(f"chosen[{slot}]", entry.node, value, other, earlier)
+                return f"two values were chosen for slot {slot}: {where}"
         return None
 
     memory = HistoryVariable(
@@ -315,7 +328,7 @@ def _update_log_history(history: LogHistory, step: Step) -> LogHistory:
         history = _record_leader(history, after.current_term, step.node)
     old, new = step.before, step.after
     if old is None or new.commit_index > old.commit_index or new.log is not old.log:
-        history = _record_commits(history, after)
+        history = _record_commits(history, step.node, after)
         if history.problem:
             _raft_state(new, old)  # raises if the entries were compacted rather than replaced
     return history
@@ -331,7 +344,7 @@ def _record_leader(history: LogHistory, term: int, node: NodeId) -> LogHistory:
     return history
 
 
-def _record_commits(history: LogHistory, process: Any) -> LogHistory:
+def _record_commits(history: LogHistory, node: NodeId, process: Any) -> LogHistory:
     committed, log = history.committed, process.log
     for index in range(log.first, min(process.commit_index, log.last_index) + 1):
         entry = log[index]
@@ -340,7 +353,14 @@ def _record_commits(history: LogHistory, process: Any) -> LogHistory:
             entry_term, command, commit_term = known
             if (entry_term, command) != (entry.term, entry.command):
                 why = f"state machine safety (§5.4.3): two entries were committed at index {index}"
-                return replace(history, problem=history.problem or why)
+                field, first = (
+                    ("command", command) if entry_term == entry.term else ("term", entry_term)
+                )
+                # The history does not keep who committed, since that would multiply the states.
+                where = describe_difference(
+                    f"log[{index}].{field}", node, getattr(entry, field), "its first commit", first
+                )
+                return replace(history, problem=history.problem or f"{why}: {where}")
             if commit_term <= process.current_term:
                 continue  # keep the earliest term
         committed = committed.set(index, (entry.term, entry.command, process.current_term))
@@ -382,7 +402,10 @@ def _check_log_matching(state: State) -> str | None:
     for (node, server), (other_node, other) in combinations(_raft_servers(state), 2):
         index = _find_log_matching_conflict(server.log, other.log)
         if index is not None:
-            return f"the logs of {node} and {other_node} agree at {index + 1} but not at {index}"
+            where = describe_difference(
+                f"log[{index}]", node, server.log[index], other_node, other.log[index]
+            )
+            return f"the logs share an entry's index and term, but differ up to it: {where}"
     return None
 
 

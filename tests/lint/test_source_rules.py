@@ -36,6 +36,7 @@ CONTRACT = {
         "splitbrain.protocols.contract",
         "splitbrain.protocols.message_dependencies",
         "splitbrain.protocols.standing",
+        "splitbrain.protocols.differences",
     ),
     *("splitbrain.protocols.spec", "splitbrain.protocols.canonical", "splitbrain.protocols.named"),
     *("splitbrain.protocols.durations", "splitbrain.protocols.persistent_map"),

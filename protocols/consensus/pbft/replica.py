@@ -43,6 +43,7 @@ from splitbrain.protocols.consensus.pbft.pending_requests import PendingRequests
 from splitbrain.protocols.consensus.pbft.retransmission import Retransmission
 from splitbrain.protocols.consensus.pbft.state import PbftState, StatusDue
 from splitbrain.protocols.consensus.pbft.view_changes import ViewChanges
+from splitbrain.protocols.differences import describe_difference
 from splitbrain.protocols.spec import check_parameter_minimums
 
 __all__ = ["Pbft", "check_parameters", "shared_parameters"]
@@ -88,8 +89,9 @@ def one_request_prepares(state: Any) -> str | None:
             order = certificate[0].value
             other, proposal = first.setdefault((order.view, sequence), (node, order.proposal))
             if proposal is not order.proposal and proposal != order.proposal:
+                where = describe_difference("proposal", other, proposal, node, order.proposal)
                 return (
                     f"{other} and {node} have prepared different requests "
-                    f"for sequence number {sequence} in view {order.view}"
+                    f"for sequence number {sequence} in view {order.view}: {where}"
                 )
     return None

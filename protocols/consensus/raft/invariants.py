@@ -14,6 +14,7 @@ from splitbrain.protocols.consensus.raft.admin import TakeSnapshot, TransferLead
 from splitbrain.protocols.consensus.raft.membership import CHANGE_IN_PROGRESS, ChangeMembership
 from splitbrain.protocols.consensus.raft.replication import Replication
 from splitbrain.protocols.consensus.raft.state import LEADER
+from splitbrain.protocols.differences import describe_difference
 
 __all__ = ["clients_are_served", "leader_completeness", "leases_are_backed", "members_converged"]
 
@@ -123,7 +124,8 @@ def _differences(state: Any, leader: Any) -> dict[str, str | None]:
         if not one.log_matches(leader.last_index, leader.last_term):
             differences[node] = f"{node} lacks entry {leader.last_index} of the leader {leader.me}"
         elif _can_commit(leader) and one.machine != leader.machine:
-            differences[node] = f"{node} has a different state machine than the leader {leader.me}"
+            where = describe_difference("machine", node, one.machine, leader.me, leader.machine)
+            differences[node] = f"{node} has a different state machine than the leader: {where}"
         else:
             differences[node] = None
     return differences

@@ -20,6 +20,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.protocols.contract import declaration_of, field_of
+from splitbrain.protocols.differences import describe_difference
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.step import Recording, Start, dispatch
 from splitbrain.protocols.values import NodeId
@@ -300,8 +301,8 @@ def difference(
     for node, other in others:
         held = _without_tombstones(other)
         if held != reference:
-            where = _first_difference(first, reference, node, held)
-            return (first, node), f"{first} and {node} hold different {field} at the end{where}"
+            where = describe_difference(field, first, reference, node, held)
+            return (first, node), f"{first} and {node} hold different {field} at the end: {where}"
     return None
 
 
@@ -319,11 +320,6 @@ def _is_tombstone(entry: object) -> bool:
     # With `entry` as the default, an entry that lacks the field `value` does not count as None.
     value = field_of(entry, "value", entry)
     return value is None or "death" in declaration_of(type(entry)).fields
-
-
-def _first_difference(node: str, value: object, other_node: str, other_value: object) -> str:
-    keys, values = _disputed(value, other_value)
-    return f"; {keys[0]}: {values[0]!r} at {node}, {values[1]!r} at {other_node}" if keys else ""
 
 
 def _disputed(first: object, second: object) -> tuple[list[Any], list[Any]]:

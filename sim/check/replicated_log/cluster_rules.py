@@ -13,6 +13,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from splitbrain.protocols.differences import Presence, describe_difference
 from splitbrain.sim.check.replicated_log import premises as on
 from splitbrain.sim.check.replicated_log.acknowledgement_rules import ENTRIES_ARE_DURABLE
 from splitbrain.sim.check.replicated_log.machines import EQUAL_STATES, Applied, MachineRecord
@@ -180,15 +181,13 @@ def _check_log_matching(s: Step) -> str | None:
             if other is not entry and other != entry:
                 s.cite_entry(index, other)
                 return (
-                    f"has an entry of term {entry.term} at index {index} that differs "
-                    "in another log"
+                    f"has an entry of term {entry.term} at index {index} that differs in another "
+                    f"log: {_describe_entries(s, f'log[{index}]', entry, other)}"
                 )
             if before != other_before and before >= 0 and other_before >= 0:
                 s.cite_entry(index, other)
-                return (
-                    f"shares entry {index} with another log, but not the one before it: its own "
-                    f"entry {index - 1} has term {before}, and the other's has term {other_before}"
-                )
+                terms = _describe_entries(s, f"log[{index - 1}].term", before, other_before)
+                return f"shares entry {index} with another log, but not the one before it: {terms}"
         before = entry.term
     return None
 
@@ -214,7 +213,11 @@ def _check_leader_completeness(s: Step) -> str | None:
         return f"leads term {s.now.term} without the committed entry {index}: its log {extent}"
     if not s.now.may_hold(index, known.committed_term(index)):
         s.cite_entry(index, entry)
-        return f"leads term {s.now.term} with a different entry at the committed index {index}"
+        own, committed = s.now.term_at(index), known.committed_term(index)
+        return (
+            f"leads term {s.now.term} with a different entry at the committed index {index}: "
+            f"{_describe_entries(s, f'log[{index}].term', own, committed)}"
+        )
     return None
 
 
@@ -241,10 +244,11 @@ def _check_state_machine_safety(s: Step) -> str | None:
     if conflict is not None:
         index, term = conflict
         s.cite_entry(index, known.committed.get(index))
-        return (
-            f"committed an entry at index {index} (term {term}) that differs from the "
-            f"one already committed (term {known.committed_term(index)})"
-        )
+        if term == known.committed_term(index):
+            where = _describe_entries(s, f"log[{index}]", log[index], known.committed[index])
+        else:  # either entry may have been compacted
+            where = _describe_entries(s, f"log[{index}].term", term, known.committed_term(index))
+        return f"committed an entry that differs from the one already committed: {where}"
     if commit > known.highest:
         known.highest = commit
         known.committed_in[s.now.term] = commit
@@ -348,7 +352,10 @@ def _check_snapshots_agree(s: Step) -> str | None:
     difference = compare_applied_state(s, s.known.machines, snapshot.last_index, snapshot)
     term = s.known.committed_term(snapshot.last_index)
     if difference is None and term is not None and term != snapshot.last_term:
-        return f"has a snapshot up to {snapshot.last_index} with a wrong last term"
+        return (
+            f"has a snapshot up to {snapshot.last_index} with a wrong last term: "
+            f"{snapshot.last_term}, where the committed entry has term {term}"
+        )
     return difference or _check_snapshot_configuration(s, snapshot)
 
 
@@ -363,9 +370,13 @@ def _check_snapshot_configuration(s: Step, snapshot: Any) -> str | None:
         if index <= snapshot.last_index
     ]
     index, configuration = snapshot.last_index, snapshot.configuration
-    subject = f"has a snapshot up to {index} with the configuration {configuration}"
+    subject = f"has a snapshot up to {index} with a wrong configuration"
     if not covered or covered[-1] != configuration:
-        return f"{subject}, which is not the one at that index"
+        logged = covered[-1] if covered else Presence.ABSENT
+        where = describe_difference(
+            "configuration", "the snapshot", configuration, "that index of its log", logged
+        )
+        return f"{subject}: {where}"
     # A server that installs a snapshot copies its own list from it, so compare with the server
     # that took it. One that joined later may have a snapshot without voters, which proves nothing.
     others = s.known.snapshot_configurations.setdefault(index, {})
@@ -374,17 +385,25 @@ def _check_snapshot_configuration(s: Step, snapshot: Any) -> str | None:
         for committed, node in others.items():
             if committed.voters:
                 s.index, s.other = index, (node, -1)
-                return f"{subject}, but {node} has committed {committed} at that index"
+                where = describe_difference(
+                    "snapshot.configuration", s.node.id, configuration, node, committed
+                )
+                return f"{subject}: {where}"
     others.setdefault(configuration, s.node.id)
     return None
 
 
 def compare_applied_state(s: Step, record: MachineRecord, index: int, state: Any) -> str | None:
     """Compare the ``machine`` and ``sessions`` of a state with those recorded at ``index``."""
-    first = record.find_conflict(index, Applied(s.node.id, state.machine, state.sessions, s.event))
+    applied = Applied(s.node.id, state.machine, state.sessions, s.event)
+    first = record.find_conflict(index, applied)
     if first is None:
         return None
     s.index, s.other = index, (first.node, first.event)
-    if first.machine != state.machine:
-        return f"has a state machine that differs from another server's at index {index}"
-    return f"has client sessions that differ from another server's at index {index}"
+    return f"has a different state at index {index}: {applied.describe_conflict(first)}"
+
+
+def _describe_entries(s: Step, path: str, own: Any, cited: Any) -> str:
+    """Compare the node's entry, or its term, with that of the node which `cite_entry` found."""
+    holder = s.other[0] if s.other else "a server that no longer has it"
+    return describe_difference(path, s.node.id, own, holder, cited)

@@ -15,6 +15,8 @@ from collections.abc import Iterable
 from itertools import combinations
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from splitbrain.protocols.differences import describe_difference
+
 if TYPE_CHECKING:
     from splitbrain.sim.check.evidence import Evidence
     from splitbrain.sim.check.result import Obligation
@@ -50,6 +52,13 @@ class Applied(NamedTuple):
     machine: Any
     sessions: Any = None
     event: int = -1
+
+    def describe_conflict(self, other: Applied) -> str:
+        """Say where this state differs from another one at the same index."""
+        field = "machine" if self.machine != other.machine else "sessions"
+        return describe_difference(
+            field, self.node, getattr(self, field), other.node, getattr(other, field)
+        )
 
 
 class MachineRecord(dict[int, Applied]):
@@ -124,8 +133,9 @@ class MachineRecord(dict[int, Applied]):
             evidence.count(rule, int(states_a[commit] not in self._initial))
             if states_a[commit] != states_b[commit]:
                 why = f"{a} and {b} have different state machines after committing index {commit}"
+                where = describe_difference("machine", a, states_a[commit], b, states_b[commit])
                 evidence.undecided(
-                    rule, f"{why}, but one may not have applied it. {_DECLARE_INDEX}"
+                    rule, f"{why} ({where}), but one may not have applied it. {_DECLARE_INDEX}"
                 )
         return rule
 

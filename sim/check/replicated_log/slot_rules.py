@@ -152,7 +152,7 @@ class ChosenLogInvariants:
 
     def _compare_machines(self, record: MachineRecord, slot: int, state: Applied) -> None:
         if other := record.find_conflict(slot, state):
-            why = f"has a state machine that differs from another server's at slot {slot} (§3)"
+            why = f"has a different state at slot {slot} (§3): {state.describe_conflict(other)}"
             self._violate(MACHINES, why, (other.node, state.node), (other.event, state.event), slot)
 
     def _violate(

@@ -175,7 +175,7 @@ def test_two_nodes_find_their_difference_by_hashes() -> None:
 def test_replicas_that_differ_are_named() -> None:
     one, two = node(A), node(B)
     one.copies = Map({"x": OLD})
-    assert replicas_agree({A: one, B: two}) == f"x: {A} holds 'old', {B} None"
+    assert replicas_agree({A: one, B: two}) == f"copies[x].value is 'old' at {A}, but None at {B}"
     other = node(D)
     other.copies = one.copies
     assert replicas_agree({D: other}) == f"{D} holds x but is not one of its replicas"

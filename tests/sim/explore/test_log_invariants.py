@@ -62,6 +62,7 @@ def test_conflicting_commits_are_reported() -> None:
     assert not history.problem
     history = _update_log_history(history, step_that_commits("n2", "b"))
     assert "state machine safety" in history.problem
+    assert "log[1].command is 'b' at n2, but 'a' at its first commit" in history.problem
 
 
 def test_logs_that_match_at_an_index_match_before() -> None:

@@ -16,6 +16,7 @@ from splitbrain._runtime.text import pluralize
 from splitbrain.protocols.api import MS, SECOND, Log, Map
 from splitbrain.protocols.client import ok
 from splitbrain.protocols.contract import kind_of
+from splitbrain.protocols.differences import Presence, describe_difference
 from splitbrain.report.explanation.model import MAX_STEPS
 from splitbrain.report.number_format import format_timestamp
 from splitbrain.scenarios.checks.inputs.checker_inputs import down_times, stable_from
@@ -412,11 +413,13 @@ def applied_everywhere(run: RunResult) -> bool | str:
             why = f"{node} has last_applied {applied} after {pluralize(writes, 'acknowledged put')}"
             return _about_state(why, [node], "last_applied")
         for other, peer in live.items():
-            if _get(process, "machine") != _get(peer, "machine"):
+            machine, other_machine = _get(process, "machine"), _get(peer, "machine")
+            if machine != other_machine:
                 why = f"{node} and {other} end with different state machines"
                 if applied != (theirs := _get(peer, "last_applied")):
                     why += f", after applying {applied} and {theirs} entries"
-                return _about_state(why, (node, other), "machine")
+                where = describe_difference("machine", node, machine, other, other_machine)
+                return _about_state(f"{why}: {where}", (node, other), "machine")
     return True
 
 
@@ -516,10 +519,13 @@ def match_index_is_replicated(state: ClusterState) -> bool | str:
             if not (index and isinstance(own, int) and isinstance(term, int)) or own > term:
                 continue
             # By log matching, equal terms at an index imply equal logs up to it.
-            if _term_at(follower, index) != _term_at(leader, index):
+            ours = _term_at(leader, index) or Presence.ABSENT
+            theirs = _term_at(follower, index) or Presence.ABSENT
+            if ours != theirs:
+                where = describe_difference(f"log[{index}].term", node, ours, peer, theirs)
                 return (
                     f"{node} has match_index {index} for {peer}, but their logs differ at that "
-                    f"index. Look for a step in which {peer} removed an entry that it had "
+                    f"index: {where}. Look for a step in which {peer} removed an entry that it had "
                     f"acknowledged, or in which {node} counted one that {peer} had not stored"
                 )
     return True

@@ -400,7 +400,7 @@ def test_the_steps_concern_the_disputed_key_although_later_keys_get_the_same_val
         "duration": "5s",
     }
     text = str(explain(sb.run(scenario, seed=1)))
-    assert "k1: 'blue' at n1, 'red' at n2" in text
+    assert "[k1] is 'blue' at n1, but 'red' at n2" in " ".join(text.split())
     assert re.search(r"n1  receives Copy.* data\[k1\] red → blue", text), text
     assert re.search(r"n2  receives Copy.* data\[k1\] blue → red", text), text
     assert "k2" not in text and "k3" not in text
