@@ -204,9 +204,11 @@ def _is_unchanged(before: _Snapshot, process: Any, roles: frozenset[str]) -> boo
     """Return whether a process has neither learned nor applied anything since a snapshot."""
     if before.process is not process or before.chosen is not process.chosen:
         return False
-    if "last_applied" in roles:
-        return bool(before.last_applied == getattr(process, "last_applied", None))
-    return "machine" not in roles or bool(before.machine == getattr(process, "machine", None))
+    if "last_applied" in roles and before.last_applied != getattr(process, "last_applied", None):
+        return False
+    # A step that applies nothing may still change the machine, which is a bug.
+    machine = getattr(process, "machine", None) if "machine" in roles else None
+    return before.machine is machine or bool(before.machine == machine)
 
 
 def _has_chosen_slots(node: Node) -> bool:

@@ -66,8 +66,8 @@ def test_replicated_log_shows_what_one_server_has_spoiled(protocol, path, wrong,
         "duration": "3s",
         "checks": ["replicated-log"],
     }
-    ((kind, violation),) = failures(sb.run(scenario, seed=1))
-    assert kind.startswith("replicated-log: equal logs give equal states")
+    ((_, violation),) = failures(sb.run(scenario, seed=1))
+    assert violation.rule == "equal logs give equal states"
     assert violation.why.endswith(
         (
             f"{path} is {wrong} at n2, but {right} at n1",
