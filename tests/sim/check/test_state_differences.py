@@ -72,5 +72,6 @@ def test_replicated_log_shows_what_one_server_has_spoiled(protocol, path, wrong,
         (
             f"{path} is {wrong} at n2, but {right} at n1",
             f"{path} is {right} at n1, but {wrong} at n2",
+            f"{path} is {wrong} at n2, but {right} earlier at n2",  # it applied the write first
         )
     )
