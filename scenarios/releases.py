@@ -455,6 +455,11 @@ class Release(NamedTuple):
         return self >= (1, 3)
 
     @property
+    def keeps_beat_schedule(self) -> bool:
+        """Whether ``sender-clock-trusted`` schedules its heartbeats as the correct class does."""
+        return self >= (1, 3)
+
+    @property
     def guesses_store_names(self) -> bool:
         """Whether the search of a store guesses its names and its leader, and times its outage."""
         return self >= (1, 3)

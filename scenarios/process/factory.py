@@ -89,6 +89,8 @@ class ProcessFactory:
         }
         if "_informs_coordinator" in spec_of(self._cls).params:
             self._automatic["_informs_coordinator"] = lambda me: release.informs_coordinator
+        if "_keeps_beat_schedule" in spec_of(self._cls).params:
+            self._automatic["_keeps_beat_schedule"] = lambda me: release.keeps_beat_schedule
         self._senders = _senders_to_monitor(self._cls, nodes, topology, release)
         start_values = _read_start_parameters(self._cls, parameters)
         self._initial_fields = _initial_durable_fields(self._cls, parameters, nodes, start_values)

@@ -4,6 +4,7 @@ from collections.abc import Callable, Iterable
 
 import pytest
 
+import splitbrain as sb
 from splitbrain.protocols.detectors.estimator import feed_heartbeats
 from splitbrain.protocols.detectors.heartbeat import Heartbeat, PushHeartbeat
 from splitbrain.protocols.detectors.observations import Suspect, Trust
@@ -161,6 +162,23 @@ def convicts_the_skewed(make: Make, skew_us: int) -> tuple[bool, bool]:
 def test_sender_clock_trusted(skew: int, wrong: tuple[bool, bool]) -> None:
     assert convicts_the_skewed(PushHeartbeat, skew) == (False, True)
     assert convicts_the_skewed(SenderClockTrusted, skew) == wrong
+
+
+@pytest.mark.moderate
+@pytest.mark.parametrize(("release", "verdict"), [("1.3", "ok"), ("1.2", "violated")])
+def test_sender_clock_trusted_is_harmless_with_exact_clocks(release: str, verdict: str) -> None:
+    """Stored runs keep a second bug, with which the guard against pauses defers every suspicion."""
+    scenario = {
+        "protocol": "heartbeat",
+        "mistake": "sender-clock-trusted",
+        "release": release,
+        "nodes": 2,
+        "parameters": {"max_local_pause": "2s"},
+        "faults": [{"at": "10s", "crash": "n2"}],
+        "duration": "30s",
+        "checks": [{"strong-completeness": {"bound": "6s"}}],
+    }
+    assert sb.run(scenario, seed=1).verdict == verdict
 
 
 def convicts_after_own_pause(make: Make) -> bool:
