@@ -20,7 +20,8 @@ from splitbrain._runtime.error_attribution import error_location
 from splitbrain._runtime.watchdog import TimeUp, call_with_timeout
 from splitbrain.protocols.api import ProtocolError
 from splitbrain.report.explanation.explainer import explain
-from splitbrain.report.explanation.model import Explanation
+from splitbrain.report.explanation.model import Departure, Explanation
+from splitbrain.report.explanation.reruns.departures.parents import ProvenParent, own_ancestors
 from splitbrain.scenarios.checks.inputs.checker_inputs import boot_times
 from splitbrain.scenarios.checks.recovery import recovers
 from splitbrain.scenarios.checks.violation_kinds import current_kind, failures
@@ -54,13 +55,15 @@ class BudgetExhausted(Exception):
 class Case:
     """A scenario, as plain data, and a seed with which it fails at ``time_us``.
 
-    In the case that shrinking starts from, ``origin`` is the unmodified scenario of the run.
+    In the case that shrinking starts from, ``origin`` is the unmodified scenario of the run. Each
+    smaller case has that case as its ``original``.
     """
 
     raw: Raw
     seed: int
     time_us: int
     origin: Mapping[str, Any] = field(default_factory=dict, compare=False)
+    original: Case | None = field(default=None, compare=False, repr=False)
 
 
 def kinds_of(
@@ -131,7 +134,29 @@ def _is_liveness_failure(run: RunResult | None, kind: str) -> bool:
 
 def explain_case(case: Case, kind: str) -> Explanation | None:
     """Rerun a failing case with a trace and explain its failure; None if it does not recur."""
-    return explain(run_scenario(from_value(case.raw), case.seed, trace=True, raises=False), kind)
+    explanation = _explain_rerun(case, kind)
+    classes = from_value(case.raw).right.classes
+    has_own_parent = any(any(own_ancestors(cls)) for cls in classes)
+    if case.original is None or not has_own_parent or _cause_of(explanation):
+        return explanation
+    cause = _cause_of(_explain_rerun(case.original, kind))
+    if cause is None or not cause.parent_class:
+        return explanation
+    # The original's evidence is about one line. Shrinking may have found another bug.
+    informed = _explain_rerun(case, kind, ProvenParent(cause.parent_class))
+    found = _cause_of(informed)
+    return informed if found is not None and found.location == cause.location else explanation
+
+
+def _explain_rerun(case: Case, kind: str, proven: ProvenParent | None = None) -> Explanation | None:
+    run = run_scenario(from_value(case.raw), case.seed, trace=True, raises=False)
+    run.known[ProvenParent] = proven
+    return explain(run, kind)
+
+
+def _cause_of(explanation: Explanation | None) -> Departure | None:
+    departure = None if explanation is None else explanation.departure
+    return departure if departure is not None and departure.is_cause else None
 
 
 def describe_case(case: Case, kind: str) -> str:
@@ -205,7 +230,7 @@ class CandidateRunner:
         at = self._outcomes[key]
         if at is None:
             return None
-        case = self._latest = Case(raw, seed, at)
+        case = self._latest = Case(raw, seed, at, original=self.original)
         self._smaller(self.asked, case)
         return case
 

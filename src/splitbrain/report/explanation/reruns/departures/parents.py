@@ -6,6 +6,9 @@ line does. But a parent may have a rare bug, which a harmless subclass meets onl
 the timing. So the parent must pass several seeds with the same faults, and the subclass must fail
 in some of them. Those seeds must also call each of the parent's methods that the failing run
 called. Otherwise the evidence is too weak to call the subclass's line the cause.
+
+A shrunk scenario is fitted to one seed, so few others fail. It inherits the evidence of the
+scenario from which it was shrunk: see `ProvenParent`.
 """
 
 from __future__ import annotations
@@ -33,6 +36,12 @@ class Comparison(NamedTuple):
     is_conclusive: bool = True
 
 
+class ProvenParent(NamedTuple):
+    """A parent that passed its trial before shrinking. The shrunk run has this in ``known``."""
+
+    name: str
+
+
 def own_ancestors(cls: type) -> Iterator[type]:
     """Yield the user's process classes above ``cls``, for as long as each has a single base."""
     while len(cls.__bases__) == 1:
@@ -43,7 +52,10 @@ def own_ancestors(cls: type) -> Iterator[type]:
 
 
 def choose_bases(
-    classes: list[type], seed: int, reruns_of: Callable[[dict[type, Subclass]], Reruns]
+    classes: list[type],
+    seed: int,
+    reruns_of: Callable[[dict[type, Subclass]], Reruns],
+    proven: ProvenParent | None = None,
 ) -> Comparison:
     """Compare each class with its nearest ancestor that passes, or else with its bundled class."""
     bundled = {cls: Subclass(cls) for cls in classes if under_test(cls).is_subclass}
@@ -54,6 +66,8 @@ def choose_bases(
                 break  # it behaves as the bundled class, which needs no trial
             subclasses = {cls: Subclass(cls, ancestor)}
             reruns = reruns_of(subclasses)
+            if proven is not None and proven.name == ancestor.__name__ and reruns.base_passes(seed):
+                return Comparison(subclasses)
             if all(reruns.base_passes(one) for one in (seed, *other_seeds)):
                 is_conclusive = reruns.has_tested(ancestor) and _fails_often(
                     reruns_of(subclasses), other_seeds[:_SEEDS_OF_SUBCLASS]

@@ -29,7 +29,11 @@ from splitbrain.report.explanation.reruns.departures.overrides import (
     Method,
     Subclass,
 )
-from splitbrain.report.explanation.reruns.departures.parents import choose_bases, own_ancestors
+from splitbrain.report.explanation.reruns.departures.parents import (
+    ProvenParent,
+    choose_bases,
+    own_ancestors,
+)
 from splitbrain.report.explanation.reruns.departures.reruns import Reruns
 from splitbrain.report.explanation.reruns.departures.shadow import (
     Behaviour,
@@ -79,7 +83,8 @@ def find_departure(run: RunResult, witness: Witness, events: LazyEvents) -> Find
     """Return the departure that led to a failure, or None if there is none to show."""
     calm_us = _last_change_of_faults(run, witness.time_us) if witness.liveness else witness.time_us
     reruns_of = partial(Reruns, run, witness, calm_us=calm_us)
-    subclasses, is_conclusive = choose_bases(subclasses_in(run), run.seed, reruns_of)
+    proven = run.known.get(ProvenParent)
+    subclasses, is_conclusive = choose_bases(subclasses_in(run), run.seed, reruns_of, proven)
     if not subclasses:
         return None
     shadow = _compare(run, subclasses, events, calm_us, witness.time_us)
