@@ -86,6 +86,16 @@ def test_a_folder_gives_the_same_plot(tmp_path):
     assert (all_texts(stored), peaks(stored.axes[0])) == (all_texts(fresh), peaks(fresh.axes[0]))
 
 
+def test_the_stored_plot_shows_phi_only_if_it_was_sampled():
+    def labels(**changes):
+        return [axes.get_ylabel() for axes in default_figure(sb.run(SCENARIO, **changes)).axes]
+
+    sampled = {"sample_every": "500ms"}
+    silence, phi, _ = labels(protocol="phi-accrual", parameters=sampled)
+    assert (silence, phi) == ("time since n3\nheard n2, s", "φ\nn3 → n2")
+    assert labels(protocol="phi-accrual") == labels(parameters=sampled) == [silence, ""]
+
+
 def test_a_named_pair_shows_the_curve_of_phi():
     run = view(sb.run(SCENARIO, protocol="phi-accrual"))
     levels, rows = fitted_figure(run, "suspicion", Choice(pairs=[("n2", "n1")])).axes

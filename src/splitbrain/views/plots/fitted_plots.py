@@ -29,7 +29,12 @@ from splitbrain.views.plots.replica_differences import differences_panel
 from splitbrain.views.plots.silence import most_telling_silences, shows_initial_grace, silence_panel
 from splitbrain.views.plots.single_run_results import RunView
 from splitbrain.views.plots.style import COLOURS, Panel, shorten_label, time_figure
-from splitbrain.views.plots.suspicion import MAX_PANELS, check_reported, level_panels
+from splitbrain.views.plots.suspicion import (
+    MAX_PANELS,
+    check_reported,
+    level_panels,
+    sampled_phi_panels,
+)
 from splitbrain.views.plots.suspicion_data import Pair, levels, order_detectors, shown_suspicions
 from splitbrain.views.plots.suspicion_rows import suspicions_panel
 from splitbrain.views.plots.swimlanes import (
@@ -73,11 +78,13 @@ def fitted_roles_figure(run: RunView) -> Figure:
     return roles_figure(run, panels, draw_node_marks)
 
 
-def fitted_suspicion_figure(run: RunView, pairs: Sequence[Pair]) -> Figure:
+def fitted_suspicion_figure(
+    run: RunView, pairs: Sequence[Pair], *, has_room: bool = True
+) -> Figure:
     """Plot why one pair suspects, all suspicions, and the few operations that may explain them.
 
     If the user has named ``pairs``, only those are drawn, with their suspicion levels if they have
-    any.
+    any. Otherwise φ is added where the run has sampled it, if the figure ``has_room``.
     """
     suspicions = shown_suspicions(run)
     if pairs:
@@ -92,6 +99,8 @@ def fitted_suspicion_figure(run: RunView, pairs: Sequence[Pair]) -> Figure:
     detectors = order_detectors(run, [*timed, *reporting])
     for pair, own in silences.items():
         panels.append(silence_panel(run, pair, own, suspicions, detectors))
+    if has_room and not pairs:
+        panels += sampled_phi_panels(run, [*silences])
     panels.append(suspicions_panel(run, suspicions, detectors, has_letters=not panels))
     notes = []
     if any(shows_initial_grace(run, one) for one in silences.values()):

@@ -179,7 +179,7 @@ def fitted_figure(run: RunView, kind: str, choice: Choice = WHOLE_RUN) -> Figure
     run = replace(run, is_fitted=True)
     shown = run if choice.window is None else run.within(choice.window)
     if kind == "suspicion" or (kind == "timeline" and has_only_silences(shown)):
-        return fitted_suspicion_figure(shown, choice.pairs)
+        return fitted_suspicion_figure(shown, choice.pairs, has_room=_has_room_for_more_panels())
     if kind == "gossip" and choice.window is None:
         return gossip_figure(until_last_news(run))
     if kind in _FITTED:

@@ -225,9 +225,7 @@ def silence_panel(
 
 def _timeout_label(run: RunView, monitor: str, detector: str, *, is_named: bool) -> str:
     label = f"timeout of “{truncate_label(detector, 20)}”" if is_named else "timeout"
-    # A stored trace lacks the estimators that its scenario does not configure. Of all detectors,
-    # only an accrual one has a threshold other than 1.
-    if detector in run.accrual_detectors or run.thresholds.get(detector, 1) != 1:
+    if run.is_accrual(detector):
         label += f": φ reaches {run.thresholds[detector]:g}"
     if any(one.node == monitor for one in run.details().drifts):
         label += f", timed by {monitor}'s drifting clock"

@@ -22,6 +22,7 @@ from splitbrain.views.plots.style import (
     panels_of,
     seconds,
     time_figure,
+    truncate_label,
 )
 from splitbrain.views.plots.suspicion_data import (
     Ground,
@@ -116,6 +117,24 @@ def level_panels(run: RunView, pairs: Sequence[Pair]) -> list[Panel]:
             _legend(axes, pairs, "")
 
     return [(_PANEL_HEIGHT, partial(draw, detector=detector)) for detector in detectors]
+
+
+def sampled_phi_panels(run: RunView, preferred: Sequence[Pair]) -> list[Panel]:
+    """Return a panel with the first sampled φ, for a ``preferred`` pair or else a telling one."""
+    sampled = {key: series for key, series in levels(run).items() if run.is_accrual(key[0])}
+    if not sampled:
+        return []
+    detector = order_detectors(run, (key[0] for key in sampled))[0]
+    pairs = [*preferred, *choose_pairs(run, sampled), *(key[1:] for key in sampled)]
+    pair = next(pair for pair in pairs if (detector, *pair) in sampled)
+
+    def draw(axes: Axes) -> None:
+        _draw_levels(axes, run, detector, [pair], sampled)
+        shade(axes, run, letters=not preferred, with_stops=True)
+        name = f"φ of “{truncate_label(detector, 12)}”" if len(run.thresholds) > 1 else "φ"
+        axes.set_ylabel(f"{name}\n{pair_name(pair)}")
+
+    return [(_PANEL_HEIGHT, draw)]
 
 
 def check_reported(run: RunView, pairs: Sequence[Pair]) -> None:

@@ -26,6 +26,7 @@ from splitbrain.sim.units import format_duration
 from splitbrain.sim.validation import FieldError
 from splitbrain.views.diagram_labels import ANSWER_WORDS, LOSS_WORDS, STATE_LABELS
 from splitbrain.views.lane_states import lane_states
+from splitbrain.views.message_colours import message_colours
 from splitbrain.views.shown_facts import shown_facts
 from splitbrain.views.viewer.chart_series import LIFECYCLE_KINDS, SeriesCollector
 from splitbrain.views.viewer.detector_comparison import detector_comparison
@@ -256,6 +257,8 @@ class TraceScan:
         checks = (self.source.result or {}).get("checks", ())
         labels = record.cached(fault_words)
         violated = {check["check"] for check in checks if "counterexample" in check}
+        types = columns.types.listed
+        sent = {kind for kind, src in zip(columns.type, columns.src, strict=True) if src >= 0}
         return {
             "header": self.header,
             "result": self.source.result,
@@ -265,7 +268,8 @@ class TraceScan:
             "story": "" if self.explanation else self.source.story,
             "nodes": columns.nodes.listed,
             "kinds": columns.kinds.listed,
-            "types": columns.types.listed,
+            "types": types,
+            "message_colours": message_colours(types[kind] for kind in sent if kind >= 0),
             "details": columns.details.listed,
             "words": {"answers": ANSWER_WORDS, "losses": LOSS_WORDS, "states": STATE_LABELS},
             "count": len(columns.t),

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections import Counter
-from collections.abc import Container, Iterator, Sequence
+from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import chain, product
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -14,6 +14,7 @@ from splitbrain.report.run_timeline.suspicions import Ground
 from splitbrain.sim.units import format_duration
 from splitbrain.views.diagram_labels import LOSS_WORDS, STATE_LABELS
 from splitbrain.views.lane_states import lane_states
+from splitbrain.views.message_colours import MessageColour
 from splitbrain.views.plots.canvas import font_scale, ink, paper
 from splitbrain.views.plots.listed_operations import with_counterexample
 from splitbrain.views.plots.single_run_results import RunView, Span
@@ -30,7 +31,6 @@ from splitbrain.views.plots.spacetime_diagram.text_placement import (
 )
 from splitbrain.views.plots.style import (
     BLACK,
-    COLOURS,
     DASHES,
     VIOLATION_COLOUR,
     curve_style,
@@ -113,6 +113,7 @@ class DiagramPainter:
         arrows: Sequence[MessageArrow],
         omitted: Sequence[MessageArrow],
         steps: Sequence[StepMarker],
+        colours: Mapping[str, MessageColour],
         *,
         is_filtered: bool,
     ) -> None:
@@ -126,8 +127,11 @@ class DiagramPainter:
         self._bars = [one for one in _find_bars(run, links) if one.node in self._rows]
         kinds = dict.fromkeys(one.kind for one in sorted(arrows, key=lambda one: one.sent_us))
         self._looks = {
-            kind: {**curve_style(n), "linestyle": DASHES[n // len(COLOURS) % len(DASHES)]}
-            for n, kind in enumerate(kinds)
+            kind: {
+                "color": curve_style(colours[kind].colour)["color"],
+                "linestyle": DASHES[colours[kind].pattern % len(DASHES)],
+            }
+            for kind in kinds
         }
         # The step of an omitted message is left out with it, and so is a timer that did nothing.
         sending = {(one.src, one.sent_us) for one in arrows}

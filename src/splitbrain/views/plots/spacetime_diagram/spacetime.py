@@ -12,7 +12,9 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain._runtime.text import join_first, pluralize
+from splitbrain.sim.trace.query import value_type_name
 from splitbrain.sim.units import format_duration
+from splitbrain.views.message_colours import message_colours
 from splitbrain.views.plots.canvas import current_canvas, font_scale
 from splitbrain.views.plots.errors import PlotError
 from splitbrain.views.plots.fault_names import with_faults
@@ -59,6 +61,7 @@ class Diagram(NamedTuple):
         is_compressed: Whether idle time is to be compressed.
         has_subject: Whether the window was chosen for the run's calls, an election or the like.
         is_filtered: Whether a filter has chosen the messages.
+        types: The types of message in the whole run, on which their colours depend.
     """
 
     window: Span
@@ -69,6 +72,7 @@ class Diagram(NamedTuple):
     is_compressed: bool = False
     has_subject: bool = False
     is_filtered: bool = False
+    types: frozenset[str] = frozenset()
 
 
 def spacetime_figure(
@@ -127,8 +131,10 @@ def select_diagram(
     drawn = set(arrows)
     senders = {events[number]["cause"] for number, one in by_event.items() if one in drawn}
     steps = list(step_markers(events, window, senders))
+    messages = (event["value"] for event in events if event["kind"] in ("message", "drop"))
+    types = frozenset(value_type_name(message) or "" for message in messages)
     return Diagram(
-        window, arrows, steps, len(found), omitted, compress, has_subject, only is not None
+        window, arrows, steps, len(found), omitted, compress, has_subject, only is not None, types
     )
 
 
@@ -198,8 +204,9 @@ def draw_diagram(run: RunView, diagram: Diagram) -> Figure:
         width, height = _SLIDE_WIDTH, _lanes_height(len(nodes))
         # A detector judges by the length of a silence, so the silences must be easy to compare.
         scale = compress_time(run.span, arrows, 0.7 if is_about_silence(run) else 0.3)
+    colours = message_colours(diagram.types)
     painter = DiagramPainter(
-        run, nodes, arrows, diagram.omitted, diagram.steps, is_filtered=diagram.is_filtered
+        run, nodes, arrows, diagram.omitted, diagram.steps, colours, is_filtered=diagram.is_filtered
     )
 
     run = _with_heals(run)

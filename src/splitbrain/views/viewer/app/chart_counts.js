@@ -42,15 +42,11 @@ const load = () => {
 };
 
 const nameOf = ({ name }) => (name === -1 ? 'others' : (sb.types[name] ?? 'messages'));
-const colorOf = ({ name }) => (ranks[name] < MOST_TYPES ? sb.color(`node/${ranks[name]}`) : sb.color('muted'));
-
-let ranks = []; // by type: its place among the most frequent of the run, so that it keeps its colour
-sb.on('load', () => {
-  const counts = sb.types.map(() => 0);
-  for (let i = 0; i < sb.run.count; i += 1) if (sb.src[i] >= 0 && sb.type[i] >= 0) counts[sb.type[i]] += 1;
-  const order = counts.map((_, name) => name).sort((a, b) => counts[b] - counts[a] || a - b);
-  ranks = counts.map((_, name) => order.indexOf(name));
-});
+const HUES = [0, 4, 2, 3, 5, 1, 7, 6]; // the node colour that matches each colour of the plots
+const colorOf = ({ name }) => {
+  const [colour, pattern] = sb.run.message_colours?.[sb.types[name]] ?? [];
+  return colour === undefined ? sb.color('faint') : sb.faded(`node/${HUES[colour]}`, 1 / (1 + pattern));
+};
 
 sb.chart({
   title: () => 'Messages delivered',

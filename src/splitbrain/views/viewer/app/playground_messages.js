@@ -1,7 +1,7 @@
 // How the picture shows a message of any protocol: its colour, its class name, and yes or no.
 
 const { perRun, kindOf, classOf, unwrap } = sb.viewParts;
-const TONES = ['accent', 'text/3', 'info', 'text/2', 'text/5', 'ink'];
+const TONES = ['accent', 'mark', 'text/2', 'text/3', 'text/5', 'info', 'ink', 'text/6']; // in the order of the plots' colours
 const REPLY_SHARE = 0.9; // a request may answer a reply too, as a retry does, but not nearly always
 const MAX_KEY = 6;
 const SEGMENTS = ['Tcp', 'TcpControl', 'Udp']; // the messages of programs
@@ -20,13 +20,13 @@ const classes = perRun(() => {
     count.request ??= classOf(cause);
   });
   const found = new Map();
-  let requests = 0;
   for (const [name, { all, replies, request, isClient }] of counted) {
     const isReply = replies > REPLY_SHARE * all;
     // Only the first reply to a request can have its tone, or the key could not tell two of them apart.
     const shared = isReply && found.get(request)?.tone;
-    const isFree = shared && ![...found.values()].some((other) => other.isReply && other.tone === shared);
-    const tone = isClient ? 'muted' : isFree ? shared : TONES[requests++ % TONES.length];
+    const own = TONES[sb.run.message_colours?.[name]?.[0] ?? 0];
+    const isFree = (one) => one && ![...found.values()].some((other) => other.isReply === isReply && other.tone === one);
+    const tone = isClient ? 'muted' : [shared, own, ...TONES].find(isFree) ?? own;
     found.set(name, { tone, isReply, isClient });
   }
   return found;
