@@ -42,7 +42,8 @@ class FixedVoters(RaftServer):
         assert not self.configuration.voters_outgoing
         super().advance_commit_index(ctx)
 """
-FINDING = "In this scenario, the failure needs cooperative termination."
+FINDING = "In the runs tried, the failure occurred only with cooperative termination."
+NO_FIX = "Switching an option off is no fix."
 NEEDS = {
     "class": "Uncooperative",
     "options": [
@@ -83,7 +84,7 @@ def first_cooperative_seed() -> str:
 )
 def test_a_class_holds_with_the_settings_that_its_failure_prints(splitbrain, cls, option) -> None:
     failed = fuzz(splitbrain, cls, "--until-failure")
-    assert f"needs {option}." in failed.stdout
+    assert f"only with {option}. {NO_FIX} If {cls} " in " ".join(failed.stdout.split())
     (offer,) = [line for line in failed.stdout.splitlines() if line.startswith(f"If {cls} ")]
     settings = shlex.split(offer.partition("fuzz it with ")[2])
     passed = fuzz(splitbrain, cls, "--num-seeds", "10", *settings)
@@ -124,7 +125,7 @@ def test_a_seeded_bug_gets_a_finding_but_no_offer_and_no_rerun(monkeypatch) -> N
     scenario = sb.load("fuzz-raft", mistake="votes-twice")
     found = needed_options.needs_of_failures(scenario, ["linearizable"], rows)
     lines = needs_lines([{"needs": found["linearizable"]}])
-    assert [*lines] == ["In this scenario, the failure needs lease reads."]
+    assert [*lines] == ["In the runs tried, the failure occurred only with lease reads."]
 
 
 def test_offers_for_several_failures_do_not_contradict_each_other() -> None:
@@ -136,9 +137,11 @@ def test_offers_for_several_failures_do_not_contradict_each_other() -> None:
         {"kind": "recovers", "needs": {"class": "Mine", "options": [three]}},
     ]
     assert [*needs_lines(failures)] == [
-        'In this scenario, the failure "linearizable" needs learners, '
-        "and probably needs five nodes.",
-        'In this scenario, the failure "recovers" needs three nodes.',
+        'In the runs tried, the failure "linearizable" occurred only with learners, '
+        "and only with five nodes,",
+        "  perhaps by chance.",
+        'In the runs tried, the failure "recovers" occurred only with three nodes.',
+        NO_FIX,
         "If Mine does not support three nodes, fuzz it with --set nodes=5",
         "If Mine does not support learners, fuzz it with --set draw.membership=off",
     ]
@@ -153,10 +156,11 @@ def test_the_default_report_has_only_strong_evidence_and_one_offer() -> None:
         {"kind": "recovers", "needs": {"class": "Mine", "options": [five]}},
     ]
     assert reported_needs(failures) == [
-        'In this scenario, the failure "linearizable" needs learners and lease reads.',
+        'In the runs tried, the failure "linearizable" occurred '
+        "only with learners and lease reads.",
+        NO_FIX,
         "If Mine does not support learners, fuzz it with --set draw.membership=off",
     ]
     verbose = reported_needs(failures, verbose=True)
-    assert verbose[:2] == reported_needs(failures) and "probably needs five nodes" in " ".join(
-        verbose
-    )
+    assert verbose[:3] == reported_needs(failures) and verbose.count(NO_FIX) == 1
+    assert "only with five nodes, perhaps by chance" in " ".join(verbose)

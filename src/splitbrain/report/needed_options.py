@@ -13,6 +13,7 @@ from splitbrain.report.sanitize import one_line
 Failure = Mapping[str, Any]
 """An entry of a campaign's ``failures``: its ``kind``, and perhaps what it ``needs``."""
 _MAX_FINDINGS = 3
+_NO_FIX = "Switching an option off is no fix."
 
 
 def reported_needs(
@@ -26,7 +27,7 @@ def reported_needs(
     strong = [*map(_without_weak_evidence, failures)]
     lines = [*_findings(strong)]
     if may_offer:
-        lines += [*_offers(strong)][:1]
+        lines += [*_offers(strong)][:2]  # the warning, and one offer
     if verbose:
         if (all_findings := [*_findings(failures)]) != [*_findings(strong)]:
             lines += all_findings
@@ -46,8 +47,9 @@ def _findings(failures: Sequence[Failure]) -> Iterator[str]:
         if "needs" in failure:
             by_finding.setdefault(_finding(failure["needs"]), []).append(failure)
     for finding, alike in [*by_finding.items()][:_MAX_FINDINGS]:
-        # The other settings of this scenario may be all that hides the bug without the option.
-        yield from wrapped(f"In this scenario, {_subject(alike, len(failures))} {finding}.")
+        # The bug may well show without the option, under settings that no run has had.
+        subject = _subject(alike, len(failures))
+        yield from wrapped(f"In the runs tried, {subject} occurred {finding}.")
 
 
 def _without_weak_evidence(failure: Failure) -> Failure:
@@ -66,16 +68,16 @@ def _subject(alike: Sequence[Failure], n_kinds: int) -> str:
 
 def _finding(needs: Mapping[str, Any]) -> str:
     clauses = []
-    for evidence, verb in (("strong", "needs"), ("weak", "probably needs")):
+    for evidence, doubt in (("strong", ""), ("weak", ", perhaps by chance")):
         words = {one["option"]: None for one in needs["options"] if one["evidence"] == evidence}
         if words:
             listed = ", or else ".join(words) if needs.get("any") else join_with_and([*words])
-            clauses.append(f"{verb} {listed}")
+            clauses.append(f"only with {listed}{doubt}")
     return ", and ".join(clauses)
 
 
 def _offers(failures: Sequence[Failure]) -> Iterator[str]:
-    """Yield at most one offer for each setting, so that all of them can be pasted together."""
+    """Yield a warning, and at most one offer for each setting, so that all can be pasted."""
     all_needs = [failure["needs"] for failure in failures if "needs" in failure]
     offered: set[str] = set()
     # A failure that needs several options also ends without another of them, so it comes last.
@@ -83,6 +85,8 @@ def _offers(failures: Sequence[Failure]) -> Iterator[str]:
         for option in needs["options"]:
             paths = {setting.partition("=")[0] for setting in option.get("off", ())}
             if paths and offered.isdisjoint(paths):
+                if not offered:
+                    yield _NO_FIX
                 offered |= paths
                 flags = shell.join(shell.set_options(option["off"]))
                 condition = f"If {needs['class']} does not support {option['option']}"
