@@ -143,8 +143,10 @@ class _Outage(NamedTuple):
     def as_missed(self) -> Result:
         why = (
             f"{self.record.monitor} trusted {self.record.target} late in its outage of "
-            f"{format_duration(self.length_us)}; let it stay down"
+            f"{format_duration(self.length_us)}"
         )
+        if self.until_us < self.record.end_us:
+            why += "; let it stay down"
         return Evidence().lacks(STRONG_COMPLETENESS, why)
 
 
@@ -199,7 +201,9 @@ def _see_accuracy(records: Sequence[PairRecord], run: RunResult, p: Parameters) 
     if not isinstance(result, Ok) or any(change.suspected for change in changes):
         return result
     if _has_crash(records):
-        why = "no node was ever suspected, not even one that crashed; let it stay down"
+        why = "no node was ever suspected, not even one that crashed"
+        if not _has_permanent_crash(records):
+            why += "; let it stay down"
         return Evidence().lacks(EVENTUAL_STRONG_ACCURACY, why)
     # This is a caveat and no untested rule, because a campaign must test every rule of its checks.
     caveat = "not tested: strong completeness, because no node crashed"

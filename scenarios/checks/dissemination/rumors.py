@@ -69,7 +69,7 @@ def check_delivery(run: RunResult, p: Parameters) -> Result | dict[str, Result]:
         if isinstance(result, Violated):
             result = _with_publication(result, run, rumor)
             if is_orphan and not is_bundled(run.scenario) and not _is_added_by_control(run):
-                result = _with_crashed_source(result, source)
+                result = _with_crashed_source(result, source, informed)
         results[rumor] = result
     unlearned = unlearned_publications(run, arrivals)
     for publication in unlearned:
@@ -103,9 +103,13 @@ def _is_added_by_control(run: RunResult) -> bool:
     return fitting is not None and "k" in fitting.defaults
 
 
-def _with_crashed_source(violation: Violated, source: str) -> Result:
+def _with_crashed_source(
+    violation: Violated, source: str, informed: Sequence[tuple[int, str]]
+) -> Result:
     fact = f". Its source {source} crashed"
     violation = replace(violation, why=violation.why + fact, detail=violation.happened + fact)
+    if any(node != source for _, node in informed):  # it could have passed the rumor on
+        return violation
     remedy = {"checks.delivered-to-all.may_lose": SOURCE_DOWN}
     return with_relaxation(
         violation, relaxation("delivery depends on the source by design", remedy)
