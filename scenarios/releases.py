@@ -45,9 +45,6 @@ stay. With ``release`` up to the one given, the checks differ from today's as fo
     catch-up, termination and timely detection are left out if no bound is known. A missed
     deadline of a fuzzing scenario is compared with the bundled class only for a subclass with other
     parameters. A one-way partition has an effect even if it meets only a node's messages to itself.
-
-If a scenario without the key fails, but passes with the defaults that `Release.derives_timing` and
-`Release.interleaves_backlog` replaced, its report says so and names the former values.
 """
 
 from __future__ import annotations

@@ -50,6 +50,12 @@ def broken_rule_fields(run: CheckedRun) -> dict[str, Any]:
     return fields
 
 
+def later_guarantee(check: str, row: Mapping[str, Any]) -> str:
+    """Say which guarantee broke after the lesser rule that ``check`` reports, and how; or ""."""
+    guarantee = row.get("broken_rules", {}).get("guarantee")
+    return f"{_CHECK}: {guarantee}" if guarantee and check == _CHECK else ""
+
+
 def broken_rule_remarks(run: CheckedRun) -> list[Remark]:
     """Say whether a guarantee broke after a lesser rule did, or which rules a pass has skipped."""
     return BrokenRules([{"verdict": run.verdict.verdict, **broken_rule_fields(run)}]).remarks()

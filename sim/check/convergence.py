@@ -60,7 +60,7 @@ class CatchUp(NamedTuple):
     Attributes:
         from_us: When another replica committed the first entry that this one lacked.
         to_us: When it had caught up.
-        missed: How many entries it had to commit.
+        missed: How many entries it lacked.
         snapshot_from: The node whose snapshot it installed meanwhile, if any.
     """
 
@@ -144,6 +144,8 @@ class Convergence:
                 has_gap = _log_range(fields).start > before.stop
                 sender = event.src if has_gap and _installs_snapshot(event, fields) else None
                 log.note_step(event.t, event.node, position, sender)
+                if event.kind != "crash":  # the replay has undone steps until the restart
+                    log.tails[event.node] = _entries_after(log.positions[event.node], fields)
         found = [catch_up for log in logs.values() for catch_up in log.notable_catch_ups()]
         return sorted(found, key=lambda catch_up: catch_up.to_us)
 
@@ -280,7 +282,7 @@ class _Instant:
 
 @dataclass(slots=True)
 class _Lag:
-    """A replica that was at ``position`` at a repair. It has no ``target`` until it advances."""
+    """A replica that held the log up to ``position`` at a repair. Its advance sets ``target``."""
 
     position: int
     target: int | None = None
@@ -303,10 +305,13 @@ class _SharedLog:
     Attributes:
         positions: The highest index that each replica has ever committed. A restart may reset its
             commit index, but that makes it miss nothing.
+        tails: The entries that each replica holds after its position.
     """
 
     def __init__(self) -> None:
         self.positions: dict[str, int] = {}
+        self.tails: defaultdict[str, list[Any]] = defaultdict(list)
+        self._committed: dict[int, Any] = {}  # the entries, by index
         self._indexes: list[int] = []  # each new highest position
         self._times_us: list[int] = []  # and when it was reached
         self._delays_us: list[int] = []
@@ -317,15 +322,27 @@ class _SharedLog:
     def note_repair(self) -> None:
         if self._indexes:
             highest = self._indexes[-1]
-            self._events.append(
-                {node: own for node, own in self.positions.items() if own < highest}
-            )
+            held = {node: self._last_held(node) for node in self.positions}
+            self._events.append({node: own for node, own in held.items() if own < highest})
+
+    def _last_held(self, node: str) -> int:
+        """Return up to where a replica has the committed entries, even if it does not know that."""
+        held = self.positions[node]
+        for entry in self.tails[node]:
+            if self._committed.get(held + 1) != entry:
+                break
+            held += 1
+        return held
 
     def note_step(self, at_us: int, node: str, position: int, snapshot_from: str | None) -> None:
         if snapshot_from is not None:
             self._snapshot_senders[node] = snapshot_from
         if position <= self.positions[node]:
             return
+        indexes = range(self.positions[node] + 1, position + 1)
+        # The tail is from before this step, which may have compacted the log.
+        for index, entry in zip(indexes, self.tails[node], strict=False):
+            self._committed.setdefault(index, entry)
         self.positions[node] = position
         sender = self._snapshot_senders.pop(node, None)
         if self._indexes:
@@ -398,6 +415,13 @@ def _position(fields: Mapping[str, Any]) -> int | None:
 def _log_range(fields: Mapping[str, Any]) -> range:
     indexes = _indexes_of(fields.get("log" if "commit_index" in fields else "chosen"))
     return range(0) if indexes is None else indexes
+
+
+def _entries_after(position: int, fields: Mapping[str, Any]) -> list[Any]:
+    indexes = _log_range(fields)
+    if "commit_index" not in fields or position + 1 not in indexes:
+        return []
+    return list(fields["log"]["entries"][position + 1 - indexes.start :])
 
 
 def _indexes_of(log: Any) -> range | None:

@@ -202,9 +202,13 @@ def _next_step(summary: Summary, folder: Path, metrics: bool) -> str:
 
 def first_failure_heading(failure: Summary) -> list[str]:
     """Return the lines that announce a campaign's first failure, before it is explained."""
-    heading = wrapped(f"first failure, in seed {failure['seeds'][0]}: {failure['kind']}")
+    guarantee = failure.get("guarantee")
+    headline = guarantee or failure["kind"]
+    heading = wrapped(f"first failure, in seed {failure['seeds'][0]}: {headline}")
     # Unlike ``why``, this has neither the rule's title nor advice, which must follow the cause.
     reason = failure.get("happened", failure["why"])
+    if guarantee:
+        reason = f"first sign: {reason}"
     return [*heading, *wrapped(truncate(reason, 2 * WIDTH), "  ")]
 
 

@@ -37,6 +37,11 @@ from splitbrain.scenarios.checks.recovery import recovers
 from splitbrain.scenarios.model import UNKNOWN_BOUND
 from splitbrain.scenarios.reading.environments import describe_environment
 from splitbrain.scenarios.reading.overrides import format_settings
+from splitbrain.scenarios.runs.broken_rules import (
+    broken_rule_fields,
+    broken_rule_remarks,
+    later_guarantee,
+)
 from splitbrain.scenarios.runs.caveats import BOUND_FACTOR, MET_AFTER
 from splitbrain.scenarios.runs.fitting_record import fitting_of
 from splitbrain.scenarios.runs.unchecked_logs import UNDECIDED_CATCH_UP
@@ -98,8 +103,11 @@ def heading_lines(run: RunResult) -> Iterator[str]:
 
 def after_heading(run: RunResult, details: Iterable[str] | None = None) -> Iterator[str]:
     """Yield the story, the verdict, the cause, any ``details`` of ``--verbose``, and the remedy."""
-    remarks = Remarks(run.verdict.verdict, remarks_on(run))
     explanation = explain(run)
+    guarantee = later_guarantee(explanation.check, broken_rule_fields(run)) if explanation else ""
+    in_headline = broken_rule_remarks(run) if guarantee else []
+    others = (remark for remark in remarks_on(run) if remark not in in_headline)
+    remarks = Remarks(run.verdict.verdict, others)
     story = timeline(run).lines() if explanation is None else story_lines(explanation)
     if rows := [*story]:
         yield from ("", *rows)
@@ -107,7 +115,7 @@ def after_heading(run: RunResult, details: Iterable[str] | None = None) -> Itera
         yield from ("", *first_few(metrics, _MAX_METRIC_LINES, "lines of metrics"))
     yield ""
     if explanation is not None:
-        yield from violation_lines(explanation)
+        yield from violation_lines(explanation, guarantee)
         yield from remarks.lines()
         if cause := [*cause_lines(explanation)]:
             yield from ("", *cause)

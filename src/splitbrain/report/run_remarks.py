@@ -114,13 +114,16 @@ def _requests(run: RunResult) -> Iterator[Remark]:
             return
     if (requests := operations_of(run)) and "operations" not in run.metrics:
         served = [request for request in requests if has_succeeded(request)]
-        text = f"{len(served):,} of {pluralize(len(requests), 'request')} succeeded"
         latencies_us = [(one.completed_us or 0) - one.invoked_us for one in served]
+        # A pending request counts only once it has waited for as long as the slowest success.
+        recent_us = run.end_us - max(latencies_us, default=0)
+        total = sum(one.outcome is not None or one.invoked_us <= recent_us for one in requests)
+        text = f"{len(served):,} of {pluralize(total, 'request')} succeeded"
         if median_us := median_low(latencies_us or [0]):  # local operations take no time
             text += f" (median {duration(median_us)})"
         if n_others := len(run.cluster.history) - len(requests):
             text += f", besides {pluralize(n_others, 'administrative call')}"
-        is_routine = not median_us and len(served) == len(requests)
+        is_routine = not median_us and len(served) == total
         yield Remark(text, Kind.DETAIL if is_routine else Kind.OUTCOME)
 
 

@@ -4,15 +4,13 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Collection, Mapping
-from dataclasses import replace
 from typing import Any
 
-from splitbrain._runtime.example_tally import OPEN, record_failed_program
+from splitbrain._runtime.example_tally import record_failed_program
 from splitbrain.report.explanation.explainer import explain
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.explanation.narrative.brief import wrapped
 from splitbrain.report.sanitize import one_line, printable
-from splitbrain.scenarios import releases
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.reading.environments import describe_environment
 from splitbrain.scenarios.runs.broken_rules import broken_rule_remarks
@@ -107,28 +105,10 @@ def explained_error(run: RunResult) -> BaseException:
 def _explain(run: RunResult) -> Explanation | str:
     if run.scenario.kinds.has_asyncio:
         record_failed_program(run)
-    if _uses_legacy_strategy() and run.scenario.release == releases.CURRENT:
-        # The strategy has added the release. The test may be older, and count on former defaults.
-        run = _without_release(run)
     try:
         return explain(run) or ""
     except Exception as error:  # it must not replace the failure, which the test may expect
         return f"The failure could not be explained: {error!r}"
-
-
-def _uses_legacy_strategy() -> bool:
-    """Return whether the running test has drawn from a strategy that release 0.5 accepted too."""
-    if not OPEN:
-        return False
-    running_test = OPEN[-1]
-    return "0.5" in running_test.forms
-
-
-def _without_release(run: RunResult) -> RunResult:
-    """Return a copy of a run whose scenario names no release, without cached explanations."""
-    raw = {key: value for key, value in run.scenario.raw.items() if key != releases.KEY}
-    cache = {key: value for key, value in run.known.items() if not isinstance(value, Explanation)}
-    return replace(run, scenario=replace(run.scenario, raw=raw), known=cache)
 
 
 def describe_deadlines(bounds_us: Mapping[str, Collection[int]]) -> str:

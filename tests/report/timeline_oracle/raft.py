@@ -107,7 +107,7 @@ def counted_refusals(run, line, total, clauses):
 
 @sentence(
     r"NODES ignores? the vote requests of NODES: "
-    r"(?:it|they) still (leads?|hears? the leader) \(sticky_leader\)"
+    r"(?:it|they) (still leads?|heard a leader within the election timeout) \(sticky_leader\)"
 )
 def ignored_vote(run, line, names, candidates, why):
     """Apply section 4.2.3 of the dissertation, with the default election timeout."""
@@ -122,7 +122,7 @@ def ignored_vote(run, line, names, candidates, why):
             continue
         leads = before[node]["role"] == "leader"
         hears = not leads and event["t"] - heard_us.get(node, -inf) < 150_000
-        if "effects" not in event and (leads if why.startswith("lead") else hears):
+        if "effects" not in event and (leads if why.startswith("still") else hears):
             ignored.append(event)
     ignored = within(line, ignored)
     assert nodes(names) <= who(ignored)

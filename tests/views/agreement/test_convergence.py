@@ -74,6 +74,17 @@ RAFT = {
 }
 
 
+def entries_held(events):
+    """Yield (time, node, index, term) for each entry that a node sends or accepts."""
+    for event in events:
+        sent = [effect["value"] for effect in event.get("effects", ()) if "send" in effect]
+        accepted = [event["value"]] if "src" in event and "log" in event.get("delta", ()) else []
+        for message in (*sent, *accepted):
+            if message.get("$") == "AppendEntries":
+                for index, entry in enumerate(message["entries"], message["prev_log_index"] + 1):
+                    yield event["t"], event["node"], index, entry["term"]
+
+
 def catch_ups(events, repairs):
     """Return (node, from, to, missed, sender of a snapshot), by the definition in the manual."""
     advances = []  # (time, node, index, the highest index before)
@@ -91,12 +102,17 @@ def catch_ups(events, repairs):
         return min(at for at, _, own, _ in advances if own >= index)
 
     usual = median_low(at - first_committed(own) for at, _, own, top in advances if own <= top)
+    holdings = [*entries_held(events)]
+    final_terms = {index: term for _, _, index, term in holdings}
     found = []
     for node in NODES:
         own = [(at, index, top) for at, who, index, top in advances if who == node]
         done = 0
         for repair in repairs:
             position = max((index for at, index, _ in own if at < repair), default=0)
+            held = {(i, term) for at, who, i, term in holdings if who == node and at < repair}
+            while (position + 1, final_terms.get(position + 1)) in held:
+                position += 1
             if repair <= done or not any(at < repair and i > position for at, _, i, _ in advances):
                 continue
             target = None

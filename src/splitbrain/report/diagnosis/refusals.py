@@ -134,7 +134,7 @@ def _find_live_leader(step: Event, state: _Fields) -> Cause | None:
         text = "it still leads"
     elif state["leader"] is not None:
         reason = "hears-leader"
-        text = f"it still hears the leader {state['leader']}"
+        text = f"it heard the leader {state['leader']} within the election timeout"
     else:  # with lease reads, a server that has just started withholds its vote too
         return None
     return Cause("ignored-vote", reason, text, step["node"], step["src"], step["id"])

@@ -32,7 +32,6 @@ from splitbrain.report.explanation.model import Explanation, with_diagnoses
 from splitbrain.report.explanation.narrative.story_steps import with_gists
 from splitbrain.report.explanation.narrative.story_timeline import with_timeline
 from splitbrain.report.explanation.reruns.app_state import with_app_state
-from splitbrain.report.explanation.reruns.changed_defaults import describe_changed_defaults
 from splitbrain.report.explanation.reruns.departures.search import (
     Finding,
     find_departure,
@@ -180,10 +179,6 @@ def _explain_recorded(run: RunResult, kind: str, rerun: bool, try_faults: bool) 
         witness = _with_experiments(witness, run, try_faults)
     if amnesia := describe_amnesia(run, witness):
         witness = replace(witness, diagnoses=(*witness.diagnoses, amnesia))
-    if rerun:
-        run_variant = partial(_rerun, run, kind, trace=False)
-        if defaults := describe_changed_defaults(run, witness, run_variant):
-            witness = replace(witness, diagnoses=(*witness.diagnoses, defaults))
     finding = None
     if rerun and try_faults and events and subclasses_in(run):
         finding = _quietly(run, kind, partial(find_departure, run, witness, events))
@@ -383,7 +378,6 @@ def _with_steps(
             details.append(note)
     explanation = msgspec.structs.replace(
         explanation,
-        happened=explanation.happened + _link_loss(candidates, chain),
         steps=steps,
         faults=tuple(faults),
         state=offending_state(candidates, state),
@@ -427,15 +421,6 @@ def _describe_faults(candidates: Candidates, chosen: list[int]) -> tuple[list[st
     began = {fault["fault"] for fault in faults.began}
     described += [text for index, text in sorted(trials.needed.items()) if index not in began]
     return described, blamed, unlisted_count
-
-
-def _link_loss(candidates: Candidates, chain: Chain) -> str:
-    """Name the last message that a node missed because of a lossy link, since no fault shows it."""
-    if not chain.lost_on_link:
-        return ""
-    drop = candidates.facts(chain.lost_on_link[0])
-    message = drop.trigger or "a message"
-    return f", after the link lost {message} from {drop.event['src']} to {drop.node}"
 
 
 def _note_on_unlisted_faults(

@@ -273,7 +273,8 @@ def _describe_ignored(facts: Sequence[Fact]) -> str:
         if reason == "leads":
             why = "it still leads" if len(voters) == 1 else "they still lead"
         else:
-            why = "it still hears the leader" if len(voters) == 1 else "they still hear the leader"
+            subject = "it" if len(voters) == 1 else "they"
+            why = f"{subject} heard a leader within the election timeout"
         who = with_verb(voters, "ignores", "ignore")
         clauses.append(f"{who} the vote requests of {candidates}: {why} (sticky_leader)")
     return "; ".join(clauses)

@@ -23,6 +23,7 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime import shell
 from splitbrain.scenarios.process.edited_files import edited_file_notes, own_files
+from splitbrain.scenarios.runs.broken_rules import later_guarantee
 from splitbrain.scenarios.runs.derived_bound_notes import derived_bound_remarks
 from splitbrain.scenarios.runs.fitting_record import fitting_remarks
 from splitbrain.scenarios.runs.unchecked_logs import unchecked_log_notes
@@ -207,9 +208,10 @@ def _draws_of(row: Row) -> Row:
 
 
 def first_failure_of(row: Row, command: Sequence[str]) -> dict[str, Any]:
-    """Describe the earliest failure in a row, as the summary of that seed alone would."""
+    """Describe the earliest failure in a row as a summary would, and add its ``guarantee``."""
     first = {**row["failures"][0], **_draws_of(row)}
-    return _kind(first["kind"], [row["seed"]], first, 1, command)
+    guarantee = later_guarantee(first.get("check", ""), row)
+    return {**_kind(first["kind"], [row["seed"]], first, 1, command), "guarantee": guarantee}
 
 
 def _kinds(

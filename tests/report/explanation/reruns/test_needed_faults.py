@@ -89,16 +89,40 @@ def test_listed_faults_are_the_first_two_crashes_of_n1_whatever_else_happens(see
     if len(seconds) == 2:
         assert found.notes == ("Without any one of its 2 faults, this seed does not fail this way",)
     else:
-        note = f"This seed also fails with only 2 of its {len(seconds)} faults, listed above"
+        note = f"This seed also fails with only 2 of its {len(seconds)} faults"
         assert found.notes == (note,)
     faults = [(row.from_us, row.text) for row in story_of(found) if row.mark == "!"]
-    assert faults == [(first * sb.SECOND, "n1 crashes"), (second * sb.SECOND, "n1 crashes")]
+    # The violation is the restart after the second crash, so no later fault has acted.
+    hidden = sorted(at for at in seconds if at < second and at != first)
+    begin = "needless faults begin" if len(hidden) > 1 else "a needless fault begins"
+    rows = [(at, begin) for at in hidden[:1]]
+    rows += [(first, "n1 crashes"), (second, "n1 crashes")]
+    assert faults == [(at * sb.SECOND, text) for at, text in sorted(rows)]
     crashes = [(step.nodes, step.time_us) for step in found.steps if step.kind == "crash"]
     assert crashes == [(("n1",), first * sb.SECOND), (("n1",), second * sb.SECOND)]
     # The steps are those of the original run, in which the other faults have shifted the ids.
     events = run.cluster.recorder.events()
     for step in found.steps:
         assert (events[step.event]["t"], events[step.event]["kind"]) == (step.time_us, step.kind)
+
+
+def n1_restarts_at_most_thrice(state):
+    return state["n1"] is None or state["n1"].boots <= 4 or "n1 has restarted four times"
+
+
+def test_note_on_many_faults_does_not_call_them_minimal():
+    check = {"always": {"that": n1_restarts_at_most_thrice}}
+    found = explain(boots(*(crash("n1", second) for second in range(1, 6)), check=check))
+    note = "This seed also fails with only 4 of its 5 faults; `shrink` may need fewer"
+    assert found.notes == (note,)
+
+
+def test_triggered_fault_counts_once_however_often_it_repeats():
+    repeated = {"at": "0s", "after": {"observes": "Ticked"}, "repeat": 5}
+    repeated |= {"pause": "n3", "for": "10ms"}
+    run = boots(crash("n1", 1), crash("n1", 2), repeated)
+    assert len(run.usage) > len(run.scenario.faults) == 3
+    assert explain(run).notes == ("This seed also fails with only 2 of its 3 faults",)
 
 
 def test_failure_without_any_fault_lists_none():

@@ -301,7 +301,7 @@ def test_start_delay_is_not_a_crash(tmp_path):
     assert not any(step.kind == "crash" for step in sb.explain(run).steps)
 
 
-def test_message_that_the_link_lost_is_named_instead_of_an_unrelated_fault():
+def test_message_that_the_link_lost_is_shown_but_not_blamed():
     write = {"write": {"n2/x": 1, "n3/y": 1}}
     calls = {"at": "100ms", "every": "200ms", "times": 20, "node": "n1", "invoke": "Transact"}
     scenario = {
@@ -316,7 +316,8 @@ def test_message_that_the_link_lost_is_named_instead_of_an_unrelated_fault():
         "duration": "6s",
     }
     found = next(filter(None, (sb.explain(sb.run(scenario, seed=seed)) for seed in range(20))))
-    assert ", after the link lost Decide from n1 to n" in found.happened
+    assert "Decide(commit=True) from n1 to n3 is dropped (loss)" in "\n".join(found.brief_lines())
+    assert "lost" not in found.happened
     assert not found.faults
 
 

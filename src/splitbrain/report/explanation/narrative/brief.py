@@ -86,12 +86,15 @@ def story_lines(explanation: Explanation, *, faults: bool = True) -> Iterator[st
         yield from _wrap(row.text, start, " " * (len(start) + 2))
 
 
-def violation_lines(explanation: Explanation) -> Iterator[str]:
-    """Yield the verdict: the check and what happened, and then what should have."""
+def violation_lines(explanation: Explanation, guarantee: str = "") -> Iterator[str]:
+    """Yield what happened and what should have, below any ``guarantee`` that broke later."""
     label = "VIOLATED"
-    first, *rest = wrapped(f"{label}: {explanation.check}: {explanation.happened}", hanging="    ")
+    headline = guarantee or f"{explanation.check}: {explanation.happened}"
+    first, *rest = wrapped(f"{label}: {headline}", hanging="    ")
     yield coloured("violated", label) + first[len(label) :]
     yield from rest
+    if guarantee:
+        yield from wrapped(f"first sign: {explanation.happened}", "  ")
     yield from wrapped(f"expected: {explanation.property}", "  ")
 
 

@@ -1,7 +1,7 @@
 """Writes the timeline of a failure's story: the faults that matter, and what the system did.
 
 The needless faults are removed from the facts, and not from the run. So an outage begins when it
-really did, even if a fault that is left out began it.
+really did, even if a fault that is left out began it. One row says that such faults acted.
 """
 
 from __future__ import annotations
@@ -42,7 +42,8 @@ def with_timeline(
         return explanation
     facts = read_facts(record, until_us=witness.time_us)
     causes = _faults_behind(facts, events)
-    faults = [fact for fact in causes if not _are_all(causes[fact], witness.trials.needless)]
+    hidden = [fact for fact in causes if _are_all(causes[fact], witness.trials.needless)]
+    faults = [fact for fact in causes if fact not in hidden]
     unblamed = [fact for fact in faults if causes[fact].isdisjoint(blamed) and causes[fact]]
     # A fault that affected no step may still be the cause, unless that is known to be in the code.
     has_room = len(faults) <= _MAX_FAULTS and not has_proven_cause(explanation)
@@ -61,6 +62,7 @@ def with_timeline(
     outcomes = [fact for fact in facts if fact.kind not in ("fault", "repair")]
     outcomes = [fact for fact in _since(outcomes, since_us) if _is_notable(fact, explanation)]
     outcomes = _without_routine_observations(outcomes)
+    outcomes = [fact for fact in outcomes if not _is_of_other_detector(fact, witness)]
     if not witness.liveness:
         outcomes = _without_other_transactions(outcomes, witness, record)
 
@@ -73,6 +75,9 @@ def with_timeline(
         others = entry_of(counted)
         text = f"other faults: {others.text}" if faults else others.text
         entries.insert(0, Entry(others.from_us, others.to_us, "fault", text))
+    if hidden:
+        text = "needless faults begin" if len(hidden) > 1 else "a needless fault begins"
+        entries.insert(0, Entry(hidden[0].at_us, hidden[0].at_us, "fault", text))
     entries.sort(key=lambda entry: entry.from_us)
     ending = f"{CheckName.parse(witness.check).without_module()} is violated"
     if witness.is_exception:
@@ -147,6 +152,10 @@ def _is_notable(fact: Fact, explanation: Explanation) -> bool:
     if fact.kind == "election":
         return not has_proven_cause(explanation)
     return fact.is_period and (fact.until_us is None or fact.until_us >= explanation.time_us)
+
+
+def _is_of_other_detector(fact: Fact, witness: Witness) -> bool:
+    return fact.kind == "suspicion" and fact.label in witness.other_detectors
 
 
 def _without_routine_observations(facts: list[Fact]) -> list[Fact]:

@@ -110,10 +110,12 @@ def _trials(run: RunResult, needed: Collection[Usage], needless: Collection[Usag
 
     removed = frozenset(usage.index for usage in with_repetitions(needless))
     kept = {usage.index for usage in with_repetitions(needed)}
+    repetitions = {usage.index for usage in run.usage if _planned_index(usage) != usage.index}
     return FaultTrials(
         needed={usage.index: describe(usage.fault, seconds=True) for usage in needed},
         needless=removed - kept,
-        untried=len(run.usage) - len(removed | kept),
+        untried=len(run.usage) - len(removed | kept | repetitions),
+        repetitions=frozenset(repetitions),
     )
 
 

@@ -126,7 +126,13 @@ class Candidates:
         return self.pool.get(event_id) or self._facts_of(self.events[event_id])
 
     def _facts_of(self, event: Event) -> EventFacts:
-        return EventFacts(event, self.hidden.get(event["node"], ()), has_stderr=self.has_traced)
+        facts = EventFacts(event, self.hidden.get(event["node"], ()), has_stderr=self.has_traced)
+        facts.observed = [seen for seen in facts.observed if not self.is_of_other_detector(seen)]
+        return facts
+
+    def is_of_other_detector(self, value: object) -> bool:
+        """Return whether an observation or a timer belongs to a detector that is not at issue."""
+        return isinstance(value, dict) and value.get("detector") in self.witness.other_detectors
 
     def kind_of(self, event: Event) -> Hashable:
         """Return what an event has in common with those that differ only in their values."""

@@ -53,7 +53,6 @@ class Chain:
         messages: The deliveries on which the failing step or the wrong answer acted.
         writes: The last step that stored each value that the violation quotes, and its key.
         last: The last event that can have contributed. Nothing after a wrong result caused it.
-        lost_on_link: The last message that a lossy link kept from a node that needed it, if any.
         faults: The steps that show what the faults did.
         steps: All links, the most important first.
     """
@@ -69,7 +68,6 @@ class Chain:
         failing = self._failing_events()
         self.messages = [event for event in failing if self._is_message_from_server(event)]
         self.writes = self._writes()
-        self.lost_on_link = last_loss_on_link(candidates, self.last)
         fault_steps = FaultSteps(candidates, self._involved_nodes(failing), self.last)
         self.faults = [*fault_steps.needed, *fault_steps.others]
         self.steps = self._rank_links(failing, fault_steps)
@@ -94,7 +92,7 @@ class Chain:
             *(event["cause"] for event in self.messages),
             *self.writes,
             *self._last_removal(),
-            *self.lost_on_link,
+            *last_loss_on_link(candidates, self.last),
             *self._last_drop(),
             *first_attempt,
             *later_attempts[-_LAST_ATTEMPT_STEPS:],

@@ -99,7 +99,7 @@ def _rank_steps(candidates: Candidates, chain: Chain) -> list[int]:
     chain_steps = [
         event_id
         for event_id in chain.steps
-        if not _is_needless_restart(candidates, candidates.events[event_id])
+        if not _is_unrelated(candidates, candidates.events[event_id])
     ]
     # `links` are the steps that are tied to the violation, most important first.
     links = _distinct([*witnesses, *chain_steps])
@@ -188,11 +188,13 @@ def _may_be_shown(candidates: Candidates, event: Event) -> bool:
         return any("send" in effect for effect in effects)
     if event.get("kernel") or is_shutdown(event):
         return False
-    return not _is_needless_restart(candidates, event)
+    return not _is_unrelated(candidates, event)
 
 
-def _is_needless_restart(candidates: Candidates, event: Event) -> bool:
-    """Return whether a step is the boot after a needless crash, which is not shown either."""
+def _is_unrelated(candidates: Candidates, event: Event) -> bool:
+    """Return whether a step is the boot after a needless crash, or another detector's timer."""
+    if event["kind"] == "timer":
+        return candidates.is_of_other_detector(event.get("value"))
     return event["kind"] == "start" and candidates.is_needless(event)
 
 

@@ -3,6 +3,8 @@
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
+_FEW_FAULTS = 3  # of more, most may only set the timing of this seed
+
 
 @dataclass(frozen=True)
 class FaultTrials:
@@ -12,11 +14,13 @@ class FaultTrials:
         needed: The faults without which the failure vanished, with their descriptions.
         needless: The faults without all of which the same failure remained.
         untried: The number of other faults.
+        repetitions: Those that repeat a triggered fault, which counts only once, as in `shrink`.
     """
 
     needed: Mapping[int, str] = field(default_factory=dict)
     needless: frozenset[int] = frozenset()
     untried: int = 0
+    repetitions: frozenset[int] = frozenset()
 
     @property
     def is_complete(self) -> bool:
@@ -27,7 +31,7 @@ class FaultTrials:
     def note(self) -> str:
         """The finding as a sentence, or "" if there is none."""
         needed = len(self.needed)
-        needless = len(self.needless)
+        needless = len(self.needless - self.repetitions)
         total = needed + needless + self.untried
         if self.untried and needless:
             return f"This seed also fails without {needless:,} of its {total:,} faults"
@@ -37,8 +41,7 @@ class FaultTrials:
             faults = "its fault" if total == 1 else f"any of its {total:,} faults"
             return f"This seed also fails without {faults}"
         if needless:
-            return (
-                f"This seed also fails with only {needed:,} of its {total:,} faults, listed above"
-            )
+            fewer = "; `shrink` may need fewer" if needed > _FEW_FAULTS else ""
+            return f"This seed also fails with only {needed:,} of its {total:,} faults{fewer}"
         faults = "its fault" if total == 1 else f"any one of its {total:,} faults"
         return f"Without {faults}, this seed does not fail this way"

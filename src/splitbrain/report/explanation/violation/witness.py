@@ -25,6 +25,7 @@ from splitbrain.report.explanation.violation.operations import (
 from splitbrain.report.explanation.violation.properties import describe_property, fields_read
 from splitbrain.report.explanation.violation.stored_violations import StoredCheck, recover_violation
 from splitbrain.report.run_timeline.record import RunRecord, record_run
+from splitbrain.report.run_timeline.suspicions import find_detectors
 from splitbrain.report.trace_index import LazyEvents
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.stores.histories import operations_of
@@ -80,6 +81,7 @@ class Witness:
         ignored: The deliveries that, by the check's cause, should have ended a wait and did not.
         record: The run from which to read a timeline; None for a stored run or a state machine.
         is_exception: Whether an exception or a hang ended the run.
+        other_detectors: The detectors that ran beside the one whose check failed.
     """
 
     check: str
@@ -105,6 +107,7 @@ class Witness:
     ignored: tuple[int, ...] = ()
     record: RunRecord | None = field(default=None, compare=False)
     is_exception: bool = False
+    other_detectors: tuple[str, ...] = ()
 
 
 def witness_of(run: RunResult, kind: str, violation: Violated, events: LazyEvents) -> Witness:
@@ -118,14 +121,16 @@ def witness_of(run: RunResult, kind: str, violation: Violated, events: LazyEvent
         violation = replace(violation, counterexample=narrow(counterexample, failure, history))
     is_transactional = CheckName.parse(check).id in ("atomic-commit", "atomic-transactions")
     names = name_transactions(run) if is_transactional else None
+    record = record_run(run)
     witness = replace(
         _describe(check, kind, violation, history, events, monitor, names),
         queueing=_queueing_nodes(run),
         sets=_set_fields(run),
         details=run.cluster.get_or_create_shared_state(UntracedDetails),
         disk_waits=run.cluster.get_or_create_shared_state(DiskWaits).by_step,
-        record=record_run(run),
+        record=record,
         is_exception=run.error is not None,
+        other_detectors=_other_detectors(check, record),
     )
     if run.error is not None:
         return _with_failed_step(witness, run, events)
@@ -144,6 +149,12 @@ def witness_of(run: RunResult, kind: str, violation: Violated, events: LazyEvent
         values = witness.values or _quoted_values(witness.happened, run.cluster)
         witness = replace(witness, nodes=nodes, fields=fields, values=values)
     return _with_last_change(witness, events)
+
+
+def _other_detectors(check: str, record: RunRecord) -> tuple[str, ...]:
+    checked = CheckName.parse(check).subject
+    detectors = find_detectors(record) if checked else ()
+    return tuple(name for name in detectors if name != checked) if checked in detectors else ()
 
 
 def _set_fields(run: RunResult) -> frozenset[str]:
