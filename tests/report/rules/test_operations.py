@@ -93,7 +93,6 @@ def test_outcome_has_its_latency_if_a_fault_began_meanwhile(crash_ms, note):
 def test_page_gives_an_operation_two_lines_if_a_fault_comes_between_them():
     workload = [call(100, "n1", takes=10), call(200, "n1", takes=10)]
     assert page(play(workload=workload, faults=[{"at": "205ms", "crash": "n3"}])) == [
-        "100 Put(10, ok) at n1 is pending",
         "110 Put(10, ok) at n1 succeeds",
         "200 Put(10, ok) at n1 is invoked",
         "205 n3 crashes",
@@ -132,7 +131,7 @@ def test_only_an_ordinary_success_is_left_out_for_lack_of_room(operation, is_kep
 def test_long_call_is_shortened_in_a_report_and_only_named_on_a_page():
     run = play(workload=[call(10, "n1", outcome="word " * 12)])
     assert lines(run)[0].startswith(f"11 Put(1, {'word ' * 10}… at n1 succeeds: word")
-    assert page(run)[0] == "10 Put at n1 is pending"
+    assert page(run)[0].startswith("11 Put at n1 succeeds: word")
 
 
 @pytest.mark.parametrize(

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from itertools import groupby
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -18,7 +19,12 @@ from splitbrain.protocols.clients.session_client import TIMEOUT
 from splitbrain.report.number_format import duration
 from splitbrain.report.run_timeline.facts import Fact, format_nodes, group_by, joined
 from splitbrain.report.run_timeline.model import MAX_LINES
-from splitbrain.report.run_timeline.operations import find_servers, format_call, is_read
+from splitbrain.report.run_timeline.operations import (
+    MAX_DETAILED_OPERATIONS,
+    find_servers,
+    format_call,
+    is_read,
+)
 from splitbrain.report.run_timeline.values import format_result, shorten
 from splitbrain.sim.cluster import OperationRecord
 from splitbrain.sim.units import parse_duration
@@ -83,9 +89,45 @@ def script_facts(record: RunRecord, until_us: int) -> Iterator[Fact]:
     In a long script, the repetitions of a call share a line for as long as they have the same
     result. If that leaves too many lines, so do the calls that differ only in their arguments.
     """
+    shown = _calls_until(record, until_us)
+    lines = [[one] for one in shown]
+    if len(lines) > MAX_LINES:
+        lines = _fold(shown, lambda call: format_call(call)[1])
+    if len(lines) > MAX_CALLS:
+        lines = _fold(shown, lambda call: format_call(call)[0])
+    if omitted := [one for line in lines[:-MAX_CALLS] for one in line]:
+        count = pluralize(len(omitted), "earlier call is", "earlier calls are")
+        yield _fact(omitted, f"{count} not listed")
+    for line in lines[-MAX_CALLS:]:
+        yield _fact(line, " ".join(_describe(line)))
+
+
+def page_script_facts(record: RunRecord, is_over: bool) -> Iterator[Fact]:
+    """Yield the calls for a page that plays the run, with the same times and sentences.
+
+    A page must not reveal what comes later. So each call has a line of its own, and one that stands
+    at its start is pending until its outcome is known.
+    """
+    calls = _calls_until(record, record.end_us)
+    for one in calls if len(calls) <= MAX_DETAILED_OPERATIONS else ():
+        subject, ending = _describe([one])
+        known_us = one.call.completed_us
+        if known_us is None and is_over:
+            known_us = record.end_us
+        fact = _fact([one], f"{subject} ")
+        yield replace(fact, describe=_describe_on_page, ending=ending, until_us=known_us)
+
+
+def _describe_on_page(facts: Sequence[Fact]) -> str:
+    return "; ".join(
+        fact.text + ("is pending" if fact.is_ongoing else fact.ending) for fact in facts
+    )
+
+
+def _calls_until(record: RunRecord, until_us: int) -> list[_Shown]:
     script = record.cached(script_of)
     if not script:
-        return
+        return []
     asked_first = find_servers(record).asked_first
     options = record.scenario["traffic"].get("client") or {}
     has_timeout = "timeout" in options
@@ -97,16 +139,7 @@ def script_facts(record: RunRecord, until_us: int) -> Iterator[Fact]:
             if server and server not in record.group_of:  # a role, which only a trace resolves
                 asked = asked_first.get(call.id, f"the {server}")
             shown.append(_Shown(call, server, asked, _result(call, asked, until_us, timeout_us)))
-    lines = [[one] for one in shown]
-    if len(lines) > MAX_LINES:
-        lines = _fold(shown, lambda call: format_call(call)[1])
-    if len(lines) > MAX_CALLS:
-        lines = _fold(shown, lambda call: format_call(call)[0])
-    if omitted := [one for line in lines[:-MAX_CALLS] for one in line]:
-        count = pluralize(len(omitted), "earlier call is", "earlier calls are")
-        yield _fact(omitted, f"{count} not listed")
-    for line in lines[-MAX_CALLS:]:
-        yield _fact(line, _describe(line))
+    return shown
 
 
 def _fold(shown: Sequence[_Shown], name_of: Callable[[object], str]) -> list[list[_Shown]]:
@@ -125,19 +158,20 @@ def _fact(line: Sequence[_Shown], text: str) -> Fact:
     return Fact(min(times_us), "operation", joined, clients, text, key=key, last_us=max(times_us))
 
 
-def _describe(line: Sequence[_Shown]) -> str:
+def _describe(line: Sequence[_Shown]) -> tuple[str, str]:
+    """Return the subject of a line's sentence, and the rest."""
     first = line[0]
     names = [shorten(format_call(one.call.call)[1]) for one in line]
     name = names[0] if len(set(names)) == 1 else f"{names[0]} … {names[-1]}"
     count = f" ({len(line):,} calls)" if len(line) > 1 else ""
     outcome = first.call.outcome
     if outcome and outcome.kind == "fail" and outcome.value == NO_SERVER:
-        return f"{name} is not sent: there is no {first.server}{count}"
+        return name, f"is not sent: there is no {first.server}{count}"
     target = first.asked or format_nodes(one.call.node for one in line)
     longest_us = max(one.result.waited_us for one in line)
     preposition = "within" if len(line) > 1 else "after"
     after = f" {preposition} {duration(longest_us)}" if longest_us >= _NOTABLE_WAIT_US else ""
-    return f"{name} at {target} {first.result.words}{after}{first.result.detail}{count}"
+    return f"{name} at {target}", f"{first.result.words}{after}{first.result.detail}{count}"
 
 
 def _result(call: OperationRecord, server: str | None, until_us: int, timeout_us: int) -> _Result:

@@ -28,7 +28,8 @@ from splitbrain.report.run_timeline.facts import (
 )
 from splitbrain.report.run_timeline.faults import find_stops
 from splitbrain.report.run_timeline.model import MAX_LINES
-from splitbrain.report.run_timeline.operations import format_call
+from splitbrain.report.run_timeline.operations import format_call, is_scripted
+from splitbrain.report.run_timeline.values import as_data, format_result, shorten
 from splitbrain.scenarios.checks.transactions.transaction_names import TransactionNames
 from splitbrain.sim.check.commit_records import Decision, Doubt, Transaction, format_tx_id
 
@@ -104,11 +105,27 @@ class Transactions:
             yield from self._abort_facts(transaction, steps, silent.get(tx, ()), locks)
             if transaction.outcome:
                 yield self._commit_fact(transaction, until_us)
+        yield from self._read_facts()
         yield from self._doubt_facts(doubts, steps, until_us, is_detailed)
         if are_few and not is_detailed:
             yield from self._unasked_facts(doubts, until_us)
             yield from self._spared_facts(doubts)
         yield from self._conflict_facts()
+
+    def _read_facts(self) -> Iterator[Fact]:
+        """Yield what a script's transactions read, at the time of the reply, if they are few."""
+        reads = [
+            (tx, call, result)
+            for tx, call in self._named.invocations.items()
+            if call.outcome and call.outcome.kind == "ok"
+            if (result := _format_reads(call.outcome.value))
+        ]
+        if len(reads) >= MAX_LINES or not is_scripted(self._record):
+            return
+        for tx, call, result in reads:
+            text = f"{self.names[tx]} returns {result}"
+            at_us = call.completed_us or 0
+            yield Fact(at_us, "operation", _describe_reads, (call.node,), text, key=call.id)
 
     def _refusal_facts(self) -> Iterator[Fact]:
         for request, name in self._named.refused:
@@ -461,6 +478,18 @@ class Transactions:
         if is_asked and not involves_coordinator:
             return f"{node} has not voted yet when it hears from {sender}, who is in doubt"
         return f"{node} decides so on a message from {sender}" if sender else ""
+
+
+def _format_reads(value: object) -> str:
+    """Format a result that maps keys to values, or has pairs of them. Return "" for any other."""
+    data = as_data(value)
+    if isinstance(data, list) and all(isinstance(one, list) and len(one) == 2 for one in data):
+        return shorten(", ".join(f"{key}={format_result(read) or None}" for key, read in data))
+    return format_result(value) if value and isinstance(value, Mapping) else ""
+
+
+def _describe_reads(facts: Sequence[Fact]) -> str:
+    return first_wrapping(joined(facts), f"{len(facts)} transactions return what they read")
 
 
 def _is_inquiry_timer(step: Mapping[str, Any]) -> bool:
