@@ -20,11 +20,11 @@ from pathlib import Path
 from typing import Any
 
 from benchmarks import Measurement
+from benchmarks._bug_searches import BugSearchResult, searches
+from benchmarks._bug_shrinking import shrink_failure, test_fails, without_mistake
 from splitbrain.scenarios.process.core_protocols import STARTER_PROTOCOLS
 from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS, SeededBug
 from splitbrain.search.mutants.results import TOOLS, store_results
-from splitbrain.search.mutants.search_strategies import BugSearchResult, searches
-from splitbrain.search.mutants.shrinking import shrink_failure, test_fails, without_mistake
 
 MAX_FAULTS = 5
 SMOKE = ("longer-log-wins", "aborts-in-doubt", "keeps-own-on-tie")

@@ -138,7 +138,7 @@ def test_no_test_module_is_imported(path: Path) -> None:
         ("from tests.cli import test_run as run", True),
         ("def f(): import tests.cli.test_run", True),
         ("from tests.docs.manual import blocks", False),
-        ("from splitbrain.search.mutants.shrinking import test_fails", False),
+        ("from benchmarks._bug_shrinking import test_fails", False),
     ],
 )
 def test_imports_of_test_modules_are_seen(program: str, is_found: bool) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from benchmarks._bug_searches import BUGS_WITH_SHIFTED_FAULTS
 from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS
 from splitbrain.search.mutants.model_checker_models import MODELS
 from splitbrain.search.mutants.results import (
@@ -11,7 +12,6 @@ from splitbrain.search.mutants.results import (
     format_effort,
     stored_results,
 )
-from splitbrain.search.mutants.search_strategies import BUGS_WITH_SHIFTED_FAULTS
 
 pytestmark = pytest.mark.moderate
 

@@ -4,11 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from splitbrain.scenarios.loader import read_raw
-from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS
-from splitbrain.search.mutants.model_checker_models import MODELS, model_for
-from splitbrain.search.mutants.results import stored_results
-from splitbrain.search.mutants.search_strategies import (
+from benchmarks._bug_searches import (
     by_campaign,
     by_explorer,
     by_hypothesis,
@@ -16,6 +12,10 @@ from splitbrain.search.mutants.search_strategies import (
     raw_of,
     searches,
 )
+from splitbrain.scenarios.loader import read_raw
+from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS
+from splitbrain.search.mutants.model_checker_models import MODELS, model_for
+from splitbrain.search.mutants.results import stored_results
 from splitbrain.sim.explore.explorer import explore
 
 pytestmark = pytest.mark.moderate

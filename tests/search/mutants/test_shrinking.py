@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
+from benchmarks._bug_searches import by_campaign
+from benchmarks._bug_shrinking import case_of, shrink_failure, test_fails, without_mistake
 from benchmarks.museum import MAX_FAULTS
 from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS, SeededBug
-from splitbrain.search.mutants.search_strategies import by_campaign
-from splitbrain.search.mutants.shrinking import case_of, shrink_failure, test_fails, without_mistake
 from tests.tiers import long_except
 
 pytestmark = pytest.mark.slow

@@ -1,1 +1,1 @@
-"""Mutation testing: measure how quickly each search tool finds the seeded bugs."""
+"""The models of the seeded bugs, and the record of how quickly each search finds them."""

@@ -1,6 +1,6 @@
 """Shrink the failure of a seeded bug to a minimal scenario and a regression test.
 
-This applies `splitbrain shrink` to the results of `mutants.search_strategies`. The
+This applies `splitbrain shrink` to the results of `_bug_searches`. The
 generated test must fail with the seeded bug and pass without it.
 """
 
@@ -12,8 +12,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from runpy import run_path
 
+from benchmarks._bug_searches import BugSearchResult
 from splitbrain.scenarios.loader import from_value
-from splitbrain.search.mutants.search_strategies import BugSearchResult
 from splitbrain.search.shrinking.candidates import CandidateRunner, Case
 from splitbrain.search.shrinking.failing_cases import Size, cases, size_of
 from splitbrain.search.shrinking.output import TEST, write_minimal
