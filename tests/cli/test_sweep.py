@@ -19,7 +19,7 @@ from click.testing import CliRunner, Result
 from splitbrain.cli import main
 from splitbrain.search.sweeps import sweep as sweep_module
 from tests.cli.conftest import Splitbrain
-from tests.search.campaign.conftest import scenario
+from tests.search.sweeps.conftest import scenario
 
 pytestmark = pytest.mark.moderate
 

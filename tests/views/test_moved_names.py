@@ -16,7 +16,6 @@ pytestmark = pytest.mark.moderate
         ("ObservationReader", "views.plots.trace_observations", "views.trace_observations"),
         ("recorded_thresholds", "views.plots.recorded_thresholds", "views.detector_thresholds"),
         ("thresholds_of", "views.plots.single_run_results", "views.detector_thresholds"),
-        ("explanation_html", "views.notebook", "report.explanation.html"),
         ("campaign_html", "views.notebook", "views.notebook_summaries"),
         ("sweep_html", "views.notebook", "views.notebook_summaries"),
     ],

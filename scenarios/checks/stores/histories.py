@@ -53,8 +53,6 @@ PARAMETERS: Mapping[str, int | float | str | None] = {"model": "", "steps": 2_00
 ``model`` names the sequential data type ("" infers it from the traffic or the operations), and
 ``steps`` is the search budget.
 """
-MODEL_NAMES = (*MODELS, "bank")
-"""Valid values of a history check's ``model``; bank takes its accounts from the traffic."""
 
 
 def check_linearizability(run: RunResult, parameters: Mapping[str, Any]) -> Result:

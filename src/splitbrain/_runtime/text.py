@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import textwrap
 from collections.abc import Iterable, Sequence
 
 _MAX_NODES = 6
@@ -65,6 +66,13 @@ def shorten(text: str, max_length: int) -> str:
         return text
     end = max(text.rfind(separator, max_length // 2, max_length - 1) for separator in " ([")
     return truncate(text, max_length) if end < 0 else text[: end + 1] + "…"
+
+
+def wrap(text: str, width: int, indent: str = "", hanging: str = "  ") -> list[str]:
+    """Wrap text at spaces only, so that names and options can be copied."""
+    wrapper = textwrap.TextWrapper(width, indent, indent + hanging)
+    wrapper.break_on_hyphens = wrapper.break_long_words = False
+    return wrapper.wrap(text)
 
 
 def printable_path(path: object) -> str:

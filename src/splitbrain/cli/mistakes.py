@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from splitbrain._runtime.text import wrap
 from splitbrain.cli.common import (
     json_option,
     note,
@@ -82,16 +83,6 @@ def _width() -> int:
     return max(_MIN_WIDTH, min(shutil.get_terminal_size().columns, _MAX_WIDTH))
 
 
-def _wrapped(text: str, indent: str) -> list[str]:
-    return textwrap.wrap(
-        text,
-        _width(),
-        initial_indent=indent,
-        subsequent_indent=indent + "  ",
-        break_on_hyphens=False,
-    )
-
-
 def _overview() -> Iterator[str]:
     """Yield the first few bugs of each core protocol that ``--mistake`` accepts, one per line."""
     from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
@@ -117,16 +108,18 @@ def _details(bugs: Sequence[SeededBug]) -> Iterator[str]:
     for protocol in dict.fromkeys(bug.protocol for bug in bugs):
         yield styled(protocol, 1)
         for bug in (bug for bug in bugs if bug.protocol == protocol):
-            yield from _wrapped(f"{bug.name}: {bug.kind}", "  ")
+            yield from wrap(f"{bug.name}: {bug.kind}", _width(), "  ")
             caught = f"caught by {', '.join(bug.scenarios) or 'a unit test'}"
             efforts = ", ".join(filter(None, (format_effort(bug.name, tool) for tool in TOOLS)))
-            yield from _wrapped(f"{caught}; found in {efforts}" if efforts else caught, "    ")
+            yield from wrap(
+                f"{caught}; found in {efforts}" if efforts else caught, _width(), "    "
+            )
 
 
 def _check_lines(caught: Mapping[str, Sequence[str]]) -> Iterator[str]:
     for check, names in caught.items():
         listed = ", ".join(names) or "none; no seeded bug exercises this check"
-        yield from _wrapped(f"{check}: {listed}", "")
+        yield from wrap(f"{check}: {listed}", _width())
 
 
 def entry(mistake: SeededBug) -> dict[str, Any]:

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from splitbrain._runtime.remarks import Kind, Remark, of_kind
+from splitbrain._runtime.text import wrap
 from splitbrain.report.sanitize import one_line
 from splitbrain.scenarios.model import AUTO, Completion, Omission, Scenario
 from splitbrain.sim.validation import format_flow
@@ -41,13 +42,6 @@ def assumption_lines(scenario: Scenario, *, is_brief: bool = False) -> Iterator[
     return completion_lines(scenario.completion, is_brief=is_brief)
 
 
-def campaign_assumption_lines(
-    scenario: Scenario, summary: Mapping[str, Any], *, is_brief: bool
-) -> Iterator[str]:
-    """Yield the `assumption_lines`. This is kept for programs written against release 1.1."""
-    return assumption_lines(scenario, is_brief=is_brief)
-
-
 def completion_lines(completion: Completion | None, *, is_brief: bool = False) -> Iterator[str]:
     """Yield the guarantees that are not checked, and then what was assumed."""
     if completion is None:
@@ -71,7 +65,7 @@ def assumed_section_lines(
 def _caveat_lines(completion: Completion) -> Iterator[str]:
     yield from _omission_lines(completion.omitted)
     for note in completion.notes:
-        yield from _wrapped(f"note: {note}", "")
+        yield from wrap(f"note: {note}", _WIDTH)
 
 
 def _omission_lines(omitted: Iterable[Omission]) -> Iterator[str]:
@@ -80,7 +74,7 @@ def _omission_lines(omitted: Iterable[Omission]) -> Iterator[str]:
     for omission in omitted:
         by_reason.setdefault(omission.why, []).append(omission.guarantee)
     for why, guarantees in by_reason.items():
-        yield from _wrapped(f"not checked: {', '.join(guarantees)}, because {why}", "")
+        yield from wrap(f"not checked: {', '.join(guarantees)}, because {why}", _WIDTH)
 
 
 def _section_lines(heading: str, sections: Mapping[str, Any], *, is_brief: bool) -> Iterator[str]:
@@ -89,22 +83,11 @@ def _section_lines(heading: str, sections: Mapping[str, Any], *, is_brief: bool)
         yield heading
     for key, value in sections.items():
         if key != "workload" or not isinstance(value, list):
-            yield from _wrapped(f"{key}: {format_flow(value)}", "  ")
+            yield from wrap(f"{key}: {format_flow(value)}", _WIDTH, "  ")
             continue
         yield f"  {key}:"
         shown = value[:_MAX_BRIEF_CALLS] if is_brief else value
         for entry in shown:
-            yield from _wrapped(f"- {format_flow(entry)}", "    ")
+            yield from wrap(f"- {format_flow(entry)}", _WIDTH, "    ")
         if more := len(value) - len(shown):
             yield f"    # and {more} more like it (see --verbose)"
-
-
-def _wrapped(text: str, indent: str) -> list[str]:
-    return textwrap.wrap(
-        text,
-        _WIDTH,
-        initial_indent=indent,
-        subsequent_indent=f"{indent}  ",
-        break_on_hyphens=False,
-        break_long_words=False,
-    )

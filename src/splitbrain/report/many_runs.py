@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from textwrap import wrap
 from typing import Any
 
-from splitbrain._runtime.text import pluralize
+from splitbrain._runtime.text import pluralize, wrap
 from splitbrain.report.explanation.narrative.brief import wrapped
 from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import WIDTH, coloured
@@ -15,12 +14,6 @@ _MAX_WARNINGS = 10
 _MAX_RULES = 8
 VERDICT_LABELS = {"ok": "HOLDS", "violated": "VIOLATED", "unknown": "INCONCLUSIVE"}
 _LABELS = {**VERDICT_LABELS, "error": "ERROR"}
-
-
-def evidence_lines(summary: Mapping[str, Any], unit: str) -> Iterator[str]:
-    """Yield the lines of `verdict_lines` and of `evaluation_lines`."""
-    yield from verdict_lines(summary, unit)
-    yield from evaluation_lines(summary, unit)
 
 
 def evaluation_lines(summary: Mapping[str, Any], unit: str) -> Iterator[str]:
@@ -34,9 +27,9 @@ def evaluation_lines(summary: Mapping[str, Any], unit: str) -> Iterator[str]:
         if len(counts) > _MAX_RULES:
             # Show only the first count: a check begins with the activity that it needs to pass.
             counts[1:] = [f"and {len(counts) - 1} more rules, which --json lists"]
-        yield from _wrapped(f"{check}: {', '.join(counts) or 'nothing'}", "  ")
+        yield from wrap(f"{check}: {', '.join(counts) or 'nothing'}", WIDTH, "  ")
         if never := ", ".join(rule for rule, count in rules.items() if not count):
-            yield from _wrapped(f"never evaluated: {never}", "    ")
+            yield from wrap(f"never evaluated: {never}", WIDTH, "    ")
 
 
 def warning_lines(summary: Mapping[str, Any], unit: str) -> Iterator[str]:
@@ -58,7 +51,7 @@ def verdict_lines(summary: Mapping[str, Any], unit: str = "run") -> Iterator[str
         yield "  each run is ok by itself, but an overall ok also needs the runs to test enough"
     yield from note_lines(summary)
     for line in warning_lines(summary, unit):
-        yield from _wrapped(one_line(line), "  ")
+        yield from wrap(one_line(line), WIDTH, "  ")
 
 
 def labelled_lines(verdict: str, text: str) -> list[str]:
@@ -73,17 +66,6 @@ def note_lines(result: Mapping[str, Any]) -> Iterator[str]:
     for note in result.get("notes", ()):
         if note != result.get("why"):
             text, colon, line_to_paste = note.partition(":\n")
-            yield from _wrapped(f"note: {one_line(text + colon.strip())}", "  ")
+            yield from wrap(f"note: {one_line(text + colon.strip())}", WIDTH, "  ")
             if line_to_paste:  # wrapping would break it
                 yield f"      {one_line(line_to_paste)}"
-
-
-def _wrapped(text: str, indent: str) -> list[str]:
-    return wrap(
-        text,
-        WIDTH,
-        initial_indent=indent,
-        subsequent_indent=indent + "  ",
-        break_on_hyphens=False,
-        break_long_words=False,
-    )

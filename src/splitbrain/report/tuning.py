@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import textwrap
 from collections.abc import Iterator
 from dataclasses import asdict
 from datetime import UTC, datetime, timedelta
-from textwrap import wrap
 
+from splitbrain._runtime.text import wrap
 from splitbrain.protocols.values import MS, SECOND
 from splitbrain.report.table import table
 from splitbrain.report.tuning_advice import advice, name, number, rate, span, validation, warnings
@@ -50,7 +51,7 @@ def tuning_lines(tuning: Tuning) -> Iterator[str]:
     yield from _advice_lines(tuning)
     yield from ("", "Assumptions:")
     for text in (*_ASSUMPTIONS, *SYSTEMS[tuning.system].assumptions):
-        yield from wrap(text, 100, initial_indent="  - ", subsequent_indent="    ")
+        yield from textwrap.wrap(text, 100, initial_indent="  - ", subsequent_indent="    ")
 
 
 def tuning_json(tuning: Tuning) -> dict[str, object]:
@@ -158,7 +159,7 @@ def _advice_lines(tuning: Tuning) -> Iterator[str]:
         parts.append(f"detection within {format_duration(goal.detection_us)}")
     if goal.pause_us:
         parts.append(f"pauses of {format_duration(goal.pause_us)} tolerated")
-    yield from (f"Goal: {', '.join(parts)}", "", *_wrap(advice(tuning)), "")
+    yield from (f"Goal: {', '.join(parts)}", "", *wrap(advice(tuning), 100, hanging=""), "")
     if chosen is not None:
         yield from (f"In {SYSTEMS[tuning.system].location}:", "")
         yield from (f"    {line}" for line in chosen.setting.config.splitlines())
@@ -166,10 +167,6 @@ def _advice_lines(tuning: Tuning) -> Iterator[str]:
     if chosen is not None and chosen.resolved:
         yield f"False positives in the first two thirds: {rate(chosen.training)} per day"
         yield f"False positives in the last third:       {rate(chosen.held_out)} per day"
-    yield from _wrap(f"{tuning.verdict.upper()}: {validation(tuning)}")
+    yield from wrap(f"{tuning.verdict.upper()}: {validation(tuning)}", 100, hanging="")
     for warning in warnings(tuning):
-        yield from _wrap(warning)
-
-
-def _wrap(text: str) -> list[str]:
-    return wrap(text, 100, break_on_hyphens=False)  # keep keys and options copyable
+        yield from wrap(warning, 100, hanging="")

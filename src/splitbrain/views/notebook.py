@@ -10,7 +10,6 @@ from html import escape
 from importlib import import_module
 from typing import Any
 
-from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.run_brief import brief_report
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.notebook_html import render_report
@@ -25,11 +24,6 @@ def run_html(run: RunResult) -> str:
     """Render the report of ``splitbrain run``, and the viewer below it."""
     # Unlike str(run), this has what reruns find out, because the viewer needs them anyway.
     return render_report(brief_report(run)) + frame(run)
-
-
-def explanation_html(found: Explanation) -> str:
-    """Render the text of ``splitbrain explain``."""
-    return found._repr_html_()
 
 
 def frame(run: RunResult) -> str:

@@ -15,6 +15,7 @@ from zipfile import ZipFile
 
 import pytest
 
+from splitbrain.classroom.grading.archives import list_files
 from splitbrain.classroom.grading.assignment import (
     GradingError,
     bundled_names,
@@ -25,7 +26,8 @@ from splitbrain.classroom.grading.assignment import (
 from splitbrain.classroom.grading.imports import forbidden_import
 from splitbrain.classroom.grading.reports import brief_lines, write_reports
 from splitbrain.classroom.grading.results import Grade, Outcome, StageGrade
-from splitbrain.classroom.grading.submissions import find_submissions, read_submission
+from splitbrain.classroom.grading.source_file import read_source
+from splitbrain.classroom.grading.submissions import collect_submissions
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.scenarios.loader import read_raw
 from splitbrain.scenarios.reading.errors import ScenarioError
@@ -136,13 +138,15 @@ def test_forbidden_import_is_found(source):
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "cp1252"])
 def test_submission_is_read_as_saved(encoding):
     write_files(Path("a/nested"), {"Gossip.py": "x = 'é'\r\n".encode(encoding), "notes.py": b""})
-    assert ast.unparse(ast.parse(read_submission(Path("a"), "gossip.py"))) == "x = 'é'"
+    _, source = read_source(list_files(Path("a")), "gossip.py")
+    assert ast.unparse(ast.parse(source)) == "x = 'é'"
 
 
 def test_submissions_with_equal_names_are_kept_apart():
     write_files(Path("class"), {"a.py": b"", ".DS_Store": b""})
     Path("class/A").mkdir()
-    assert list(find_submissions(Path("class"), "gossip.py", Path("out"))) == ["A", "a (2)"]
+    found = collect_submissions(Path("class"), "gossip.py", Path("out"))
+    assert [one.name for one in found] == ["A", "a (2)"]
 
 
 @pytest.mark.slow

@@ -1,4 +1,4 @@
-"""A small campaign and a small sweep."""
+"""A small campaign."""
 
 from __future__ import annotations
 
@@ -10,7 +10,6 @@ import pytest
 
 from splitbrain.search.campaign.campaign import Campaign, plan_campaign, run_campaign
 from splitbrain.search.campaign.campaign_directory import Folder
-from splitbrain.search.sweeps.sweep import Sweep, plan_sweep
 from splitbrain.sim.campaign.pools import InlinePool, Pool
 from splitbrain.sim.campaign.result_store import Row, decode_row
 
@@ -74,33 +73,3 @@ def interrupted_after(number: int) -> Callable[[Row | None], None]:
             raise KeyboardInterrupt
 
     return hear
-
-
-SCENARIO = """
-name: swept
-title: A detector on lossy links, and a crash
-protocol: heartbeat
-parameters: {interval: 1s, detectors: {timeout: {use: fixed, timeout: 2500ms}}}
-nodes: 3
-link: {latency: 10ms..20ms, loss: 1%}
-faults: [{at: 20s, crash: n3}]
-checks: [strong-completeness: {bound: 5s}]
-metrics: [qos]
-duration: 30s
-seeds: [1, 2, 3]
-"""
-
-
-VARY = (("link.loss", ("0%", "10%")), ("parameters.interval", ("1s", "500ms")))
-
-
-@pytest.fixture
-def scenario(tmp_path: Path) -> Path:
-    path = tmp_path / "swept.yaml"
-    path.write_text(SCENARIO)
-    return path
-
-
-@pytest.fixture
-def planned(scenario: Path) -> Sweep:
-    return plan_sweep(scenario, VARY)

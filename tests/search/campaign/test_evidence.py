@@ -10,7 +10,7 @@ from click.testing import CliRunner
 
 import splitbrain as sb
 from splitbrain.cli import main
-from splitbrain.report.many_runs import evidence_lines
+from splitbrain.report.many_runs import evaluation_lines
 from splitbrain.scenarios.process.class_loading import clear_class_cache
 from splitbrain.search.campaign.fix_confidence import KnownFailure
 from splitbrain.search.campaign.tally import Tally
@@ -85,7 +85,7 @@ def test_counts_are_summed_and_unevaluated_rules_are_shown():
     rows = [row(seed, evaluated={"log": {"commits": 700, "snapshots": 0}}) for seed in (1, 2)]
     summary = Tally(rows).to_json()
     assert summary["evaluated"] == {"log": {"commits": 1400, "snapshots": 0}}
-    text = "\n".join(evidence_lines(summary, "seed"))
+    text = "\n".join(evaluation_lines(summary, "seed"))
     assert "commits=1,400" in text and "never evaluated: snapshots" in text
 
 
@@ -228,10 +228,9 @@ def test_warnings_keep_their_class_module_and_line():
         assert sb.sweep(file, {}, 2).passed
 
 
-def test_a_single_job_gives_the_row_of_the_whole_sweep():
-    plan = sweep.plan_sweep(dice("fixed"), [("parameters.mode", ("fixed", "raises"))], [1])
-    rows = [sweep.run_job(plan, index) for index in range(2)]
-    assert rows == sweep.run_sweep(plan)
+def test_a_sweep_has_a_row_for_a_job_that_raises():
+    plan = sweep.sweep_of(sb.load(dice("fixed")), [("parameters.mode", ("fixed", "raises"))], [1])
+    rows = sweep.run_sweep(plan)
     assert [one["verdict"] for one in rows] == ["ok", "error"]
     with pytest.raises(sb.CampaignError, match="other files"):
         sweep.check_empty(Path.cwd(), "sweep")

@@ -8,13 +8,14 @@ from typing import Any
 
 import pytest
 
+from splitbrain.scenarios.loader import load
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.search.sweeps.sweep import (
     CampaignError,
     Sweep,
     parse_vary,
-    plan_sweep,
     run_sweep,
+    sweep_of,
 )
 from splitbrain.search.sweeps.sweep_store import Store
 from splitbrain.sim.campaign.result_store import Row
@@ -61,7 +62,7 @@ def test_invalid_sweeps_are_rejected_before_any_run(scenario: Path) -> None:
         ([("parameters.interval", ("1s", "fast"))], "fast"),
     ):
         with pytest.raises(ScenarioError, match=message):
-            plan_sweep(scenario, vary)
+            sweep_of(load(scenario), vary)
     for twice, message in (
         ([("nodes", (3, 4)), ("nodes", (5,))], "varied twice"),
         ([("nodes", (3, 3))], "the same value"),
@@ -69,7 +70,7 @@ def test_invalid_sweeps_are_rejected_before_any_run(scenario: Path) -> None:
         ([("nodes", tuple(range(2, 60_000)))], "at most 100000"),
     ):
         with pytest.raises(CampaignError, match=message):
-            plan_sweep(scenario, twice)
+            sweep_of(load(scenario), twice)
 
 
 @pytest.mark.slow
@@ -121,7 +122,7 @@ def test_a_protocol_exception_affects_only_its_own_rows(
     monkeypatch.syspath_prepend(tmp_path)
     text = "name: f\ntitle: f\nprotocol: fragile_protocol:Fragile\nnodes: 1\nduration: 1s\n"
     (tmp_path / "f.yaml").write_text(text)
-    sweep = plan_sweep(tmp_path / "f.yaml", [("parameters.strength", (1, 0, 2))])
+    sweep = sweep_of(load(tmp_path / "f.yaml"), [("parameters.strength", (1, 0, 2))])
     rows = run_sweep(sweep)
     assert [row["verdict"] for row in rows] == ["unknown", "error", "unknown"]
     assert "ZeroDivisionError" in rows[1]["why"]

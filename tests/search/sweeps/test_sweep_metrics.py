@@ -8,7 +8,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from splitbrain.report.metric_labels import label_with_unit
-from splitbrain.search.sweeps.sweep import Sweep, plan_sweep
+from splitbrain.scenarios.loader import load
+from splitbrain.search.sweeps.sweep import Sweep, sweep_of
 from splitbrain.search.sweeps.sweep_metrics import choose_fixed_panels, choose_shown, families_of
 from splitbrain.search.sweeps.sweep_records import records, to_csv
 from splitbrain.search.sweeps.sweep_table import points
@@ -142,7 +143,7 @@ def test_only_what_is_equal_in_all_runs_takes_one_line(samples, is_constant):
     ],
 )
 def test_a_sweep_names_only_the_faults_that_all_its_runs_have(scenario, vary, faults):
-    assert plan_sweep(scenario, vary).faults == faults
+    assert sweep_of(load(scenario), vary).faults == faults
 
 
 def test_a_setting_keeps_its_name_if_a_measure_has_it_too():

@@ -7,7 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from splitbrain.search.sweeps.sweep import CampaignError, Sweep, plan_sweep, run_job, run_sweep
+from splitbrain.scenarios.loader import load
+from splitbrain.search.sweeps.sweep import CampaignError, Sweep, run_sweep, sweep_of
 from splitbrain.search.sweeps.sweep_store import Store
 from splitbrain.sim.campaign.result_store import Row
 
@@ -61,7 +62,7 @@ def test_a_resumed_sweep_matches_an_uninterrupted_one(planned: Sweep, tmp_path: 
 )
 def test_a_damaged_row_is_run_again(old, new, planned: Sweep, tmp_path: Path) -> None:
     with Store(tmp_path / "out", planned, resume=False) as store:
-        store.finish([run_job(planned, 0), run_job(planned, 1)])
+        store.finish(run_sweep(planned)[:2])
     header, rows = store.path.read_bytes().split(b"\n", 1)
     assert old in rows.splitlines()[0]
     store.path.write_bytes(header + b"\n" + rows.replace(old, new, 1))
@@ -90,7 +91,7 @@ def test_the_sweep_digest_covers_the_code_of_varied_protocols(
     scenario.write_text(
         f"{{name: idle, title: Idle, protocol: '{names[0]}', nodes: 1, duration: 1s}}"
     )
-    planned = plan_sweep(scenario, [("protocol", names)])
+    planned = sweep_of(load(scenario), [("protocol", names)])
     before = planned.digest
     module.write_text(module.read_text() + "# edited\n")
     code_digest.cache_clear()

@@ -22,7 +22,7 @@ from pathlib import Path, PurePosixPath
 from splitbrain.classroom.grading.archives import File, list_archive, list_files, valid_text
 from splitbrain.classroom.grading.assignment import SPEC_FILE, GradingError
 from splitbrain.classroom.grading.lms import parse_export
-from splitbrain.classroom.grading.source_file import is_hidden, read_source
+from splitbrain.classroom.grading.source_file import is_hidden
 
 _NOT_IN_FOLDER_NAMES = re.compile(r'[\x00-\x1f/\\:*?"<>|]')
 _MAX_NAME_BYTES = 200
@@ -51,20 +51,6 @@ def collect_submissions(path: Path, file_name: str, out: Path) -> list[Submissio
     submissions = list(_group_by_student(entries))
     names = _unique_names((one.name, one.id) for one in submissions)
     return [replace(one, name=name) for one, name in zip(submissions, names, strict=True)]
-
-
-def find_submissions(path: Path, file_name: str, out: Path) -> dict[str, Path]:
-    """Map names to the files or folders of submissions, without interpreting an LMS's names."""
-    if path.is_file():
-        return {path.stem.lstrip("."): path}
-    entries = [one for one in _entries(path, file_name, out) if not is_hidden(one.name)]
-    names = _unique_names((_plain_name(one.name), "") for one in entries)
-    return dict(zip(names, entries, strict=True))
-
-
-def read_submission(path: Path, file_name: str) -> bytes:
-    """Return a submission's source, or raise GradingError with a reason for the student."""
-    return read_source(list_files(path), file_name)[1]
 
 
 def _entries(folder: Path, file_name: str, out: Path) -> list[Path]:

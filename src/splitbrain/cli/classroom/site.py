@@ -11,8 +11,6 @@ from splitbrain.cli.common import json_option, note, print_result, with_examples
 from splitbrain.cli.error_handling import CommandError
 
 SCHEMA = "splitbrain.site/1"
-STARTER_MODULE = "mine"
-"""The module name of the starter protocol in the lab's editor."""
 
 
 @with_examples(

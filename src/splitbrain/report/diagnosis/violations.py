@@ -318,8 +318,6 @@ _EXPLAINERS: Mapping[Any, Callable[[RunResult, Counterexample, Past], Iterator[C
     gossip.DELIVERY: _explain_uninformed,
     ONE_LEADER: _explain_leaderless,
     detectors.STRONG_ACCURACY: _explain_suspected,
-    detectors.WEAK_ACCURACY: _explain_suspected,
     detectors.EVENTUAL_STRONG_ACCURACY: _explain_suspected,
-    detectors.EVENTUAL_WEAK_ACCURACY: _explain_suspected,
     detector_timing.TRUST_TIME: _explain_suspected,
 }

@@ -159,11 +159,6 @@ def _cause_of(explanation: Explanation | None) -> Departure | None:
     return departure if departure is not None and departure.is_cause else None
 
 
-def describe_case(case: Case, kind: str) -> str:
-    """Rerun a failing case and return its explanation as text."""
-    return str(explain_case(case, kind) or NOT_REPEATED)
-
-
 class CandidateRunner:
     """Runs shrinking candidates and caches whether they fail with ``kind``.
 

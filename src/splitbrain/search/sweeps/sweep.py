@@ -1,6 +1,6 @@
 """Parameter sweeps: run a scenario under every combination of settings, with the same seeds.
 
-    sweep = plan_sweep("detectors-five-regions", [("link.loss", ("0%", "1%", "5%"))], range(1, 21))
+    sweep = sweep_of(scenario, [("link.loss", ("0%", "1%", "5%"))], range(1, 21))
     rows = run_sweep(sweep, workers=4)
 
 Each result row is plain data that depends only on the scenario, settings, seed and code, not on the
@@ -195,20 +195,6 @@ def parse_vary(text: str) -> Vary:
     return path.strip(), tuple(document.value)
 
 
-def plan_sweep(name: str | Path, vary: Sequence[Vary], seeds: Iterable[int] = ()) -> Sweep:
-    """Load a scenario by name or path and plan a sweep. ``seeds`` defaults to the scenario's.
-
-    Every combination of settings is validated before anything runs.
-
-    Raises:
-        ScenarioError: If a combination gives an invalid scenario.
-        CampaignError: If a setting is empty or duplicated, or there are too many runs.
-    """
-    from splitbrain.scenarios.loader import load
-
-    return sweep_of(load(name), vary, seeds)
-
-
 def sweep_of(
     scenario: Scenario,
     vary: Sequence[Vary],
@@ -216,9 +202,13 @@ def sweep_of(
     *,
     progress: Callable[[Sweep, int], None] | None = None,
 ) -> Sweep:
-    """Plan and validate a sweep like `plan_sweep`, for an already loaded scenario.
+    """Plan a sweep, and validate each of its points. ``seeds`` defaults to the scenario's.
 
     ``progress`` receives the sweep and the number of its points that are loaded, beginning with 0.
+
+    Raises:
+        ScenarioError: If a combination gives an invalid scenario.
+        CampaignError: If a setting is empty or duplicated, or there are too many runs.
     """
     from splitbrain.scenarios.reruns.runtime_choice import with_chosen_runtimes
 
@@ -407,12 +397,6 @@ def _template(sweep: Sweep, raw: Mapping[str, Any]) -> SeedJob:
 def _row(job: Job, outcome: Row) -> Row:
     fields = {key: outcome[key] for key in ROW_FIELDS if key in outcome}
     return {"job": job.index, "settings": dict(job.settings), "measures": {}, **fields}
-
-
-def run_job(sweep: Sweep, index: int) -> Row:
-    """Run one job in this process, and return its row as `run_sweep` does."""
-    job = sweep.job(index)
-    return _row(job, _template(sweep, with_overrides(sweep.raw, job.settings))(job.seed))
 
 
 def run_sweep(

@@ -7,7 +7,7 @@ import textwrap
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from splitbrain._runtime.text import join_first, pluralize
+from splitbrain._runtime.text import join_first, pluralize, wrap
 from splitbrain.report.metric_labels import Label, label_of
 from splitbrain.report.number_format import NOTHING
 from splitbrain.report.sanitize import one_line
@@ -55,7 +55,7 @@ def summary_lines(
 ) -> Iterator[str]:
     """Yield a sweep's heading, its faults and its `table`."""
     yield f"{name}: {describe_seeds(seeds, found)}"
-    yield from _wrapped(describe_faults(faults))
+    yield from wrap(describe_faults(faults), _WIDTH)
     if found:
         yield from ("", *table(found, keys).splitlines())
 
@@ -72,7 +72,7 @@ def table(found: Sequence[Point], keys: Sequence[str]) -> str:
         if is_full and len(blocks[-1]) > len(settings):
             blocks.append([*settings])
         blocks[-1].append(column)
-    paragraphs = [*map(_block_lines, blocks), _wrapped(describe_constants(found, keys))]
+    paragraphs = [*map(_block_lines, blocks), wrap(describe_constants(found, keys), _WIDTH)]
     return "\n\n".join("\n".join(lines) for lines in paragraphs if lines)
 
 
@@ -157,10 +157,6 @@ def _block_lines(block: Sequence[Column]) -> list[str]:
         for heading, column in zip(headings, block, strict=True)
     ]
     return columns(zip(*padded, strict=True), wrap=False)
-
-
-def _wrapped(text: str) -> list[str]:
-    return textwrap.wrap(text, _WIDTH, subsequent_indent="  ", break_on_hyphens=False)
 
 
 def _counts(verdicts: Mapping[str, int]) -> str:

@@ -6,7 +6,6 @@ Operations that did not succeed count as the slowest.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain.report.metric_labels import label_of
@@ -19,8 +18,6 @@ from splitbrain.views.plots.style import (
     label_log_axis,
     legend_inside,
     new_figure,
-    plot_style,
-    save,
 )
 
 if TYPE_CHECKING:
@@ -107,25 +104,13 @@ def _set_percentile_scale(axes: Axes, count: int) -> None:
 # -- many runs ----------------------------------------------------------------------------------
 
 
-def plot_distributions(runs: ManyRuns, metrics: Sequence[str], path: str | Path) -> Path:
-    """Plot the CDF of each metric across seeds, with one curve per sweep setting.
-
-    Metrics share a panel if they differ only in their detector or rumor, such as ``qos.phi.t_d``
-    and ``qos.fixed.t_d``.
-
-    Raises PlotError if no run has a value for any of ``metrics``, and MissingExtra if matplotlib is
-    not installed.
-    """
-    with plot_style():
-        return save(distributions_figure(runs, metrics), path)
-
-
 def distributions_figure(
     runs: ManyRuns, metrics: Sequence[str], *, has_fixed_axes: bool = False
 ) -> Figure:
-    """Draw the figure of `plot_distributions`.
+    """Plot the CDF of each metric across seeds, with one curve per sweep setting.
 
-    With ``has_fixed_axes``, all metrics whose paths end in the same part share a panel.
+    Metrics share a panel if they differ only in their detector or rumor, such as ``qos.phi.t_d``
+    and ``qos.fixed.t_d``. With ``has_fixed_axes``, all whose paths end in the same part do.
     """
     panels = _panels(runs, metrics, has_fixed_axes=has_fixed_axes)
     if not panels:

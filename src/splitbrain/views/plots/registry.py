@@ -214,17 +214,11 @@ def default_multi_run_kind(runs: ManyRuns) -> str:
     return "sweep" if runs.vary else "cdf"
 
 
-def plot_many(runs: ManyRuns, kind: str, path: str | Path, metrics: Sequence[str] = ()) -> Path:
-    """Plot the metrics of a campaign or sweep. Empty ``metrics`` selects the default set.
+def multi_run_figure(runs: ManyRuns, kind: str, metrics: Sequence[str] = ()) -> Figure:
+    """Draw a campaign or sweep on the current canvas. Empty ``metrics`` selects the default set.
 
     Raises PlotError or SweepError for an unknown plot kind or metric.
     """
-    with plot_style():
-        return save(multi_run_figure(runs, kind, metrics), path)
-
-
-def multi_run_figure(runs: ManyRuns, kind: str, metrics: Sequence[str] = ()) -> Figure:
-    """Draw a campaign or sweep on the current canvas. The arguments are those of `plot_many`."""
     from splitbrain.search.sweeps.sweep_metrics import (
         available_measures,
         choose_fixed_panels,

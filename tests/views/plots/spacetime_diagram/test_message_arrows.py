@@ -9,7 +9,7 @@ import pytest
 from splitbrain.sim.trace.query import Filter
 from splitbrain.views.plots.spacetime_diagram.message_arrows import (
     MessageArrow,
-    message_arrows,
+    arrows_by_event,
     step_markers,
 )
 
@@ -38,7 +38,7 @@ EVENTS: list[dict[str, Any]] = [
 
 
 def test_arrow_runs_from_send_to_delivery_or_drop() -> None:
-    assert message_arrows(EVENTS, (0, 100)) == [
+    assert [*arrows_by_event(EVENTS, (0, 100)).values()] == [
         MessageArrow("Ping", "a", 10, "b", 10, "partition"),
         MessageArrow("Ping", "a", 10, "b", 15),
         MessageArrow("Ping", "a", 15, "b", 40),
@@ -47,10 +47,10 @@ def test_arrow_runs_from_send_to_delivery_or_drop() -> None:
 
 
 def test_window_includes_messages_in_flight() -> None:
-    assert [one.end_us for one in message_arrows(EVENTS, (12, 14))] == [15]
-    assert [one.end_us for one in message_arrows(EVENTS, (20, 50))] == [40, 90]
+    assert [one.end_us for one in arrows_by_event(EVENTS, (12, 14)).values()] == [15]
+    assert [one.end_us for one in arrows_by_event(EVENTS, (20, 50)).values()] == [40, 90]
     lost = Filter.parse("kind=drop").matches
-    assert [one.end_us for one in message_arrows(EVENTS, (0, 100), lost)] == [10, 90]
+    assert [one.end_us for one in arrows_by_event(EVENTS, (0, 100), lost).values()] == [10, 90]
 
 
 def test_step_markers_skip_deliveries_without_observations() -> None:

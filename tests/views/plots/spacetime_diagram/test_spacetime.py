@@ -16,7 +16,7 @@ from splitbrain.views.plots import (
     view,
 )
 from splitbrain.views.plots.plot_filters import Choice
-from splitbrain.views.plots.spacetime_diagram.message_arrows import message_arrows
+from splitbrain.views.plots.spacetime_diagram.message_arrows import arrows_by_event
 from splitbrain.views.plots.spacetime_diagram.spacetime import _default_window
 from tests.views.plots.plot_scenarios import RAFT, SECOND, ran
 
@@ -32,7 +32,7 @@ def test_default_window_is_short_and_starts_before_the_first_fault(
     raft_run: RunResult,
 ) -> None:
     run = view(raft_run)
-    begin, end = _default_window(run, message_arrows(run.recorded(), run.span))
+    begin, end = _default_window(run, [*arrows_by_event(run.recorded(), run.span).values()])
     assert begin < 1 * SECOND < end  # the leader crashes at 1 s
     assert end - begin < SECOND // 4  # latencies are 1 to 5 ms
 

@@ -57,23 +57,14 @@ class StepMarker(NamedTuple):
     kinds: tuple[str, ...] = ()  # those that ``text`` names
 
 
-def message_arrows(
-    events: Sequence[Event], span: Span, shown: Callable[[Event], bool] = lambda event: True
-) -> list[MessageArrow]:
-    """Return an arrow for each message in flight during the time interval ``span``.
-
-    The predicate ``shown`` filters the messages by their delivery or drop event.
-
-    The send time is the time of the sending step. Messages still in flight at the end of the run
-    have no delivery or drop event and are omitted.
-    """
-    return [*arrows_by_event(events, span, shown).values()]
-
-
 def arrows_by_event(
     events: Sequence[Event], span: Span, shown: Callable[[Event], bool] = lambda event: True
 ) -> dict[int, MessageArrow]:
-    """Return the `message_arrows` by the ids of their deliveries and drops."""
+    """Return an arrow for each message in flight during ``span``, by its delivery's or drop's id.
+
+    The predicate ``shown`` filters the messages by that event. The send time is the time of the
+    sending step. Messages still in flight at the end of the run have no such event and are omitted.
+    """
     return {
         number: one
         for number, event in enumerate(events)
