@@ -125,9 +125,8 @@ def test_tuple_of_received_promises_is_not_a_ballot(acceptors: tuple[str, ...], 
 def test_machines_are_compared_when_applied_after_the_choice() -> None:
     chosen = [(node, {"chosen": tuple(range(16))}) for node in ("n1", "n2")]
     applied = [(node, {"last_applied": 16, "machine": node}) for node in ("n1", "n2")]
-    assert (
-        "machine that differs" in play(Learner, [*chosen, *applied], "replicated-log").verdict.why
-    )
+    why = play(Learner, [*chosen, *applied], "replicated-log").verdict.why
+    assert "machine is 'n2' at n2, but 'n1' at n1" in why
 
 
 @pytest.mark.moderate
