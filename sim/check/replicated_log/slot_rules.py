@@ -253,7 +253,8 @@ def _describe_command(value: Any) -> Any:
     inner = value
     while inner is not None and not hasattr(inner, "command"):
         inner = getattr(inner, "request", getattr(inner, "value", None))
-    return value if inner is None else f"{inner.command} of {getattr(inner, 'client', 'a client')}"
+    client = getattr(inner, "client", None)  # a no-op has none
+    return value if client is None else f"{inner.command} of {client}"
 
 
 def has_chosen_log(process: Any, *, beside_raft: bool) -> bool:

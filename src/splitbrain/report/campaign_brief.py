@@ -32,7 +32,6 @@ from splitbrain.report.explanation.narrative.brief import (
 )
 from splitbrain.report.many_runs import labelled_lines, note_lines, warning_lines
 from splitbrain.report.needed_options import reported_needs
-from splitbrain.report.number_format import format_timestamp
 from splitbrain.report.remarks import Remarks
 from splitbrain.report.run_summary import without_module
 from splitbrain.report.sanitize import one_line
@@ -209,7 +208,7 @@ def first_failure_heading(failure: Summary) -> list[str]:
     reason = failure.get("happened", failure["why"])
     if guarantee:
         reason = f"first sign: {reason}"
-    return [*heading, *wrapped(truncate(reason, 2 * WIDTH), "  ")]
+    return [*heading, *wrapped(reason, "  ")]
 
 
 def first_failure_lines(failure: Summary) -> Iterator[str]:
@@ -299,11 +298,13 @@ def _story(failure: Summary, said: str = "") -> Iterator[str]:
         found = Explanation.from_json(explanation)
         if found.property not in said:
             yield from wrapped(f"{heading} violates: {found.property}")
-        yield from story_lines(found)
-        if not is_repetition(found.happened, said):
-            announced = failure.get("happened", "")
-            news = after_repetition(found.happened, announced if announced in said else "")
-            yield from wrapped(f"At {format_timestamp(found.time_us)}: {news}", "  ")
+        announced = failure.get("happened", "")
+        reason = after_repetition(found.happened, announced if announced in said else "")
+        # The heading of an unanswered operation has said the same in other words.
+        is_unanswered = said and found.is_missed_deadline and found.operations
+        if is_unanswered or is_repetition(found.happened, said):
+            reason = ""
+        yield from story_lines(found, reason=reason)
         yield from cause_lines(found)
     else:
         yield from wrapped(f"{heading}: {failure['why']}")

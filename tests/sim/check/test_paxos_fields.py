@@ -186,3 +186,14 @@ def test_tuple_under_which_a_value_is_accepted_is_a_ballot(ballot) -> None:
         ("n1", value("Chosen", value="v")),
     ]
     assert "no majority" in play(ForgetfulAcceptor, script, "agreement").verdict.why
+
+
+@sb.message
+class Filler:
+    command: Any
+
+
+def test_a_value_without_a_client_is_quoted_as_it_is() -> None:
+    chosen = [("n1", {"chosen": (Filler(None),)}), ("n2", {"chosen": (7,)})]
+    why = play(Learner, chosen, "replicated-log").verdict.why
+    assert "n1 learned Filler(command=None)" in why

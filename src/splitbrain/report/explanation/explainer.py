@@ -25,10 +25,11 @@ from splitbrain.report.explanation.diagnoses.exceptions import (
     events_with_failed_step,
     with_exception,
 )
+from splitbrain.report.explanation.diagnoses.stalled_state import describe_stalled_state
 from splitbrain.report.explanation.diagnoses.stopped_timers import describe_stopped_timers
 from splitbrain.report.explanation.diagnoses.threads import with_threads
 from splitbrain.report.explanation.events.payloads import add_printable_parts
-from splitbrain.report.explanation.model import Explanation, with_diagnoses
+from splitbrain.report.explanation.model import Explanation, has_proven_cause, with_diagnoses
 from splitbrain.report.explanation.narrative.story_steps import with_gists
 from splitbrain.report.explanation.narrative.story_timeline import with_timeline
 from splitbrain.report.explanation.reruns.app_state import with_app_state
@@ -352,6 +353,7 @@ def _with_steps(
     of_feature = []
     if departure is not None and finding is not None and (feature := finding.feature):
         candidates.feature_fields = feature.fields
+        candidates.feature_types = feature.events
         of_feature = steps_of_feature(candidates, departure.event, feature.fields, feature.events)
     chosen = select_steps(candidates, chain, departure.event if departure else None, of_feature)
     changes, state = replay_steps(candidates, chosen, initial_states)
@@ -385,6 +387,9 @@ def _with_steps(
         needless_faults=len(witness.trials.needless),
         departure=departure,
     )
+    if witness.liveness and not has_proven_cause(explanation):
+        stalled_state = describe_stalled_state(candidates, initial_states)
+        explanation = msgspec.structs.replace(explanation, stalled_state=stalled_state)
     return _or_else(partial(with_timeline, explanation, witness, events, blamed), explanation)
 
 

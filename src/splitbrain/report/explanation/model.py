@@ -113,8 +113,8 @@ class Step(Struct, frozen=True, kw_only=True):
         action_parts: For an action that has a label, its words before the label, between the label
             and the sender, and after the sender. Empty if release 0.6 or an earlier one stored it.
         main: The field, or the index among the event's effects, that matters most in this step.
-        gist: The effects that concern the violation, which the short form shows. None if release
-            1.1 or an earlier one stored it.
+        gist: The effects that concern the violation, the most relevant first. The short form shows
+            those that fit. None if release 1.1 or an earlier one stored it.
         gist_label: The form of the label that the short form shows, if it is not the flat one.
         is_aside: Whether only the long form shows this step.
     """
@@ -236,6 +236,8 @@ class Explanation(Struct, frozen=True, kw_only=True):
             release 1.1 or an earlier one stored the explanation.
         diagnoses: Those of the ``notes`` that the short form shows, because they point to the
             cause. None if release 1.1 or an earlier one stored it; it then shows all.
+        stalled_state: After a missed deadline, a sentence for each of up to three nodes, with its
+            last changed fields and its pending timers.
     """
 
     check: str
@@ -257,6 +259,7 @@ class Explanation(Struct, frozen=True, kw_only=True):
     departure: Departure | None = None
     timeline: tuple[Entry, ...] = ()
     diagnoses: tuple[str, ...] | None = None
+    stalled_state: tuple[str, ...] = ()
 
     def to_json(self) -> dict[str, Any]:
         """Return the explanation as a JSON-serializable dict."""
@@ -292,7 +295,7 @@ class Explanation(Struct, frozen=True, kw_only=True):
                 yield from ("", one_line(title))
                 cells = [[one_line(cell) for cell in row] for row in rows]
                 yield from columns(cells, right_aligned, wrap=wrap)
-        notes = (*self.notes, *self.idle_threads)
+        notes = (*self.stalled_state, *self.notes, *self.idle_threads)
         if notes:
             yield ""
         for note in notes:

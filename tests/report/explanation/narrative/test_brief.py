@@ -125,14 +125,6 @@ def in_file(file, line=7):
     return {"location": Location(f"package/{file}", line)}
 
 
-def test_a_long_step_is_wrapped_and_not_cut():
-    effects = tuple(f"emits Suspect(peer=n{peer}, reason={'silent ' * peer})" for peer in range(9))
-    lines = brief(vote(9, "n2", effects=effects, witness=True))
-    assert max(map(len, lines)) <= 100
-    text = " ".join(" ".join(lines).split())
-    assert all(effect in text for effect in effects)
-
-
 def test_a_long_line_of_output_is_wrapped_and_not_cut():
     error = f"n1 stderr: cannot open the log {'after several attempts ' * 6}because it is locked"
     lines = brief(notes=(f"Last output:\n  {error}",))

@@ -80,7 +80,7 @@ def test_stories_of_generated_failures_agree_with_their_traces():
         assert [row for row in rows if answers[row] is False] == []
         checked += sum(answer is True for answer in answers.values())
         assert [row.from_us for row in rows] == sorted(row.from_us for row in rows)
-        assert rows[-1][1:] == (found.time_us, "x", f"{found.check} is violated")
+        assert rows[-1][1:4] == (found.time_us, "x", f"{found.check} is violated")
         # The reruns have tried every fault, so the story has exactly those that are needed.
         assert len(found.faults) + found.needless_faults == len(run.plan.faults)
         faults = [row for row in rows if row.mark == "!" and "needless" not in row.text]

@@ -216,7 +216,8 @@ def describe_change(change: Change, text: Callable[[Any], Phrase], is_aside: boo
     field = fields[0]
     old_field = text(change.old.get(field)).bare
     new_field = text(change.new[field]).bare
-    return whole._replace(bare=f"{name}.{field} {old_field} → {new_field}, …")
+    bare = f"{name}.{field} {old_field} → {new_field}, …"
+    return whole._replace(bare=bare, flat=bare if old.flat == new.flat else whole.flat)
 
 
 def _describe_slice(items: list[Any], text: Callable[[Any], Phrase]) -> Phrase:

@@ -5,10 +5,9 @@ from __future__ import annotations
 import textwrap
 from collections.abc import Iterator, Sequence
 
-from splitbrain._runtime.text import join_with_or, truncate
+from splitbrain._runtime.text import truncate
 from splitbrain.report.explanation.model import Departure, Explanation
-from splitbrain.report.explanation.narrative.story import story_of
-from splitbrain.report.number_format import format_timestamp
+from splitbrain.report.explanation.narrative.story import Row, story_of
 from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import WIDTH as WIDTH
 from splitbrain.report.table import coloured
@@ -16,6 +15,7 @@ from splitbrain.report.table import coloured
 _MAX_FRAMES = 3
 _MAX_FAULTS = 6
 _MAX_CONTRASTS = 3
+_STEP_LINES = 2
 _QUOTATION_ENDS = 3  # lines that a long quotation keeps at each end
 _SENTENCE_ENDS = 4  # and those that a long sentence keeps
 
@@ -60,13 +60,14 @@ def counterexample_lines(heading: str, explanation: Explanation) -> Iterator[str
 
 def brief_lines(explanation: Explanation, faults: bool) -> Iterator[str]:
     """Yield the lines of `Explanation.brief_lines`."""
-    yield from story_lines(explanation, faults=faults)
-    yield from wrapped(f"At {format_timestamp(explanation.time_us)}: {explanation.happened}", "  ")
+    yield from story_lines(explanation, faults=faults, reason=explanation.happened)
     yield from cause_lines(explanation)
 
 
-def story_lines(explanation: Explanation, *, faults: bool = True) -> Iterator[str]:
-    """Yield the timed rows of the story, of which the last is the violation.
+def story_lines(
+    explanation: Explanation, *, faults: bool = True, reason: str = ""
+) -> Iterator[str]:
+    """Yield the timed rows of the story, up to the violation and any ``reason`` for it.
 
     An explanation that was stored without a timeline has its faults only as sentences. They come
     first, unless ``faults`` is false.
@@ -75,6 +76,8 @@ def story_lines(explanation: Explanation, *, faults: bool = True) -> Iterator[st
         listed = [wrapped(f"Fault: {fault}", "  ") for fault in explanation.faults]
         yield from first_few(listed, _MAX_FAULTS, "faults")
     rows = story_of(explanation)
+    if reason:
+        rows[-1] = rows[-1]._replace(text=f"{rows[-1].text}: {reason}")
     # A range such as "1.200–3.400", or a single time if both ends look the same.
     times = [
         "–".join(dict.fromkeys(f"{us / 1e6:.3f}" for us in (row.from_us, row.to_us)))
@@ -82,8 +85,18 @@ def story_lines(explanation: Explanation, *, faults: bool = True) -> Iterator[st
     ]
     width = max(map(len, times))
     for time, row in zip(times, rows, strict=True):
-        start = f"  {time:>{width}}s {row.mark} "
-        yield from _wrap(row.text, start, " " * (len(start) + 2))
+        yield from _row_lines(row, f"  {time:>{width}}s {row.mark} ")
+    for text in explanation.stalled_state:
+        yield from wrapped(text, "  ")
+
+
+def _row_lines(row: Row, start: str) -> list[str]:
+    """Wrap the first wording of a row that fits into two lines, or else its last one."""
+    for text in (row.text, *row.shorter):
+        lines = _wrap(text, start, " " * (len(start) + 2))
+        if len(lines) <= _STEP_LINES:
+            break
+    return lines
 
 
 def violation_lines(explanation: Explanation, guarantee: str = "") -> Iterator[str]:
@@ -114,7 +127,8 @@ def cause_lines(explanation: Explanation) -> Iterator[str]:
 
 
 def _departure_lines(departure: Departure) -> Iterator[str]:
-    yield from _wrap(f"{departure.title} ({departure.location})", "* ", "    ")
+    meaning = "undoing it avoids this failure" if departure.is_cause else "a clue, but may be right"
+    yield from _wrap(f"{departure.title} ({departure.location}): {meaning}", "* ", "    ")
     if departure.statement:
         yield from wrapped(departure.statement, "    ")
     other = f"{truncate(departure.parent_class, WIDTH // 3) or 'bundled'}:"
@@ -127,9 +141,6 @@ def _departure_lines(departure: Departure) -> Iterator[str]:
         would = "; ".join(departure.bundled_would)
     yield from wrapped(f"{'yours:':<{width}} {did}", "  ")
     yield from wrapped(f"{other:<{width}} {would}", "  ")
-    if departure.feature:
-        suspects = join_with_or(departure.feature)
-        yield from wrapped(f"This step may be right. The bug may be in {suspects}", "  ")
 
 
 def _first_parts(parts: Sequence[str], room: int) -> str:

@@ -9,6 +9,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from splitbrain._runtime.text import is_repetition, join_nodes, shorten
 from splitbrain.report.explanation.model import (
     Explanation,
@@ -20,29 +22,34 @@ from splitbrain.report.run_timeline.model import MARKS, Entry
 from splitbrain.sim.trace.validate import STEPS
 
 _REQUEST_WIDTH = 60
+_ABOUT_DELAYS = ("convergence", "doubt")
 
 
 class Row(NamedTuple):
-    """A line of a story. Its mark is one of the timeline's, or ``*`` for the departure."""
+    """A row of a story. Its mark is one of the timeline's, or ``*`` for the departure.
+
+    A step also has ``shorter`` wordings, the most informative first, for when the text is too long.
+    """
 
     from_us: int
     to_us: int
     mark: str
     text: str
+    shorter: tuple[str, ...] = ()
 
 
 def story_of(explanation: Explanation) -> list[Row]:
     """Return the rows of the story, of which the last is the violation."""
-    entries = [entry for entry in explanation.timeline if entry.kind != "violation"]
+    entries = [entry for entry in explanation.timeline if _is_shown(entry, explanation)]
     steps = [step for step in explanation.steps if not step.is_aside]
     if has_proven_cause(explanation):
         steps = [step for step in steps if not _is_echo(step, entries, explanation)]
     # A crash or a restart has one row, which is the timeline's with what the step adds.
-    merged = {}
+    merged: dict[Entry, Step] = {}
     for step in steps:
-        same = [entry for entry in entries if _tells(entry, step) and entry.nodes == step.nodes]
+        same = [entry for entry in entries if _tells(entry, step)]
         if len(same) == 1:
-            merged[same[0]] = step
+            merged.setdefault(same[0], step)
     steps = [step for step in steps if step not in merged.values()]
 
     faults = []
@@ -50,8 +57,10 @@ def story_of(explanation: Explanation) -> list[Row]:
     for entry in entries:
         row = Row(entry.from_us, entry.to_us, MARKS.get(entry.kind, " "), entry.text)
         if entry in merged:
-            mark = "*" if _is_departure(merged[entry], explanation) else row.mark
-            row = row._replace(mark=mark, text=_with_effects(row.text, merged[entry], explanation))
+            step = merged[entry]
+            if entry.nodes != step.nodes:  # of several that crash, say whose loss this is
+                step = replace(step, gist=tuple(f"{step.nodes[0]} {lost}" for lost in _gist(step)))
+            row = _with_effects(row, [row.text], step, explanation)
         if entry.kind in MARKS and not _follows_step(entry, explanation.steps):
             faults.append(row)
         else:
@@ -66,10 +75,24 @@ def story_of(explanation: Explanation) -> list[Row]:
     return [*rows, Row(explanation.time_us, explanation.time_us, MARKS["violation"], ending)]
 
 
+def _is_shown(entry: Entry, explanation: Explanation) -> bool:
+    """Leave out the violation, which is added last, and statistics that cannot explain it."""
+    if entry.kind == "violation":
+        return False
+    if explanation.is_missed_deadline:
+        return True
+    if entry.kind == "transaction" and explanation.operations:
+        return False  # those that conflict have rows of their own
+    return entry.kind not in _ABOUT_DELAYS
+
+
 def _tells(entry: Entry, step: Step) -> bool:
     """Return whether an entry is of the crash or the restart that a step is."""
-    is_same_time = entry.from_us == entry.to_us == step.time_us
-    return is_same_time and (entry.kind, step.kind) in (("fault", "crash"), ("repair", "start"))
+    if not entry.from_us == entry.to_us == step.time_us:
+        return False
+    if (entry.kind, step.kind) == ("fault", "crash"):
+        return step.nodes[0] in entry.nodes
+    return (entry.kind, step.kind) == ("repair", "start") and entry.nodes == step.nodes
 
 
 def _is_echo(step: Step, entries: Sequence[Entry], explanation: Explanation) -> bool:
@@ -118,9 +141,15 @@ def _is_departure(step: Step, explanation: Explanation) -> bool:
 
 def _step_row(group: Sequence[Step], explanation: Explanation) -> Row:
     step = group[0]
-    is_departure = _is_departure(step, explanation)
-    _, flat = step.short_labels or (step.label, step.label)
-    label = step.gist_label or flat
+    bare, flat = step.short_labels or (step.label, step.label)
+    labels = [step.gist_label or flat, flat, bare]
+    actions = [_group_action(group, label) for label in labels if len(label) <= len(labels[0])]
+    row = Row(step.time_us, group[-1].time_us, " " if step.nodes else MARKS["fault"], "")
+    return _with_effects(row, actions, step, explanation)
+
+
+def _group_action(group: Sequence[Step], label: str) -> str:
+    step = group[0]
     senders = list(dict.fromkeys(one.sender or "" for one in group))
     nodes = list(dict.fromkeys(one.nodes[0] for one in group if one.nodes))
     text = _action(step, label, join_nodes(senders))
@@ -135,18 +164,37 @@ def _step_row(group: Sequence[Step], explanation: Explanation) -> Row:
         text += f" (also {join_nodes(nodes[1:])})"
     elif len(group) > len(senders):
         text += f" ({len(group)} times)"
-    mark = "*" if is_departure else " "
-    text = _with_effects(text, step, explanation)
-    return Row(step.time_us, group[-1].time_us, mark if nodes else MARKS["fault"], text)
+    return text
 
 
-def _with_effects(action: str, step: Step, explanation: Explanation) -> str:
-    """Add a step's gist to its action, and its line of code unless the cause has been found."""
-    text = "; ".join([action, *_gist(step)])
+def _with_effects(row: Row, actions: Sequence[str], step: Step, explanation: Explanation) -> Row:
+    """Word a step's row in several lengths. ``actions`` has ever shorter forms of its trigger.
+
+    The first effect is the one that the line of code made, so every wording keeps both.
+    """
+    gist = _gist(step)
+    line = _line_of_code(step, explanation)
+    wordings = [
+        "; ".join([action, *gist[:count]])
+        for action in actions
+        for count in range(max(len(gist), 1), 0, -1)
+    ]
+    if not any(effect.essential and effect.kind == "text" for effect in step.short_effects):
+        # Only an error that a program logged stays whole, since it often ends with its reason.
+        wordings += [shorten(wordings[-1], width) for width in range(150, 0, -10)]
+    text, *shorter = dict.fromkeys(wording + line for wording in wordings)
+    mark = "*" if _is_departure(step, explanation) else row.mark
+    return row._replace(mark=mark, text=text, shorter=tuple(shorter))
+
+
+def _line_of_code(step: Step, explanation: Explanation) -> str:
+    """Return a step's location as a suffix, unless it would distract from the user's change."""
     if step.location is None or has_proven_cause(explanation) or _is_departure(step, explanation):
-        return text
+        return ""
+    if explanation.departure is not None and step.location.file.startswith("splitbrain/"):
+        return ""
     _, _, file = step.location.file.rpartition("/")
-    return f"{text} [{file}:{step.location.line}]"
+    return f" [{file}:{step.location.line}]"
 
 
 def _action(step: Step, label: str, senders: str) -> str:

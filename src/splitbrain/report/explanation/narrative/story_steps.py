@@ -7,7 +7,9 @@ How much a reader needs depends on what else is known:
   step that removed from them, as a snapshot does from a log.
 * Otherwise the chain is the evidence. Of a bundled protocol the story has only its links.
 * Of a user's protocol or program, nobody knows which fields and steps are bookkeeping. So the story
-  keeps whatever may concern the violation.
+  keeps whatever may concern the violation. Of a subclass, that holds only within its feature.
+
+A row has room for few effects, so a gist begins with `Step.main`, whose line of code the row shows.
 """
 
 from __future__ import annotations
@@ -18,13 +20,16 @@ from collections.abc import Iterator, Sequence
 from msgspec.structs import replace
 
 from splitbrain.report.explanation.field_values.values import Detail
-from splitbrain.report.explanation.model import Departure, Step
+from splitbrain.report.explanation.model import Departure, Effect, Step
 from splitbrain.report.explanation.step_selection.candidates import Candidates
 from splitbrain.report.explanation.step_selection.chain import Chain
+from splitbrain.report.explanation.wording.effects import EffectWriter
 from splitbrain.report.explanation.wording.steps import StepWriter
 from splitbrain.sim.trace.validate import STEPS, WIRE
 
+_MAX_EFFECTS = 2
 _SHORT_LABEL = 48  # a message of this length is worth its fields in any step
+_SHORT_EFFECT = 72  # an effect of this length leaves room for another one
 
 
 def with_gists(
@@ -83,27 +88,51 @@ def _as_evidence(
 ) -> Iterator[Step]:
     witness = candidates.witness
     links = {*candidates.named, *chain.answers, *chain.steps}
+    has_feature = departure is not None and bool(departure.feature)
     for step in steps:
-        is_near_bug = departure and (step.event == departure.event or departure.feature)
-        if not (is_near_bug or _matters(step, step.event in links, candidates)):
+        is_near_bug = departure is not None and step.event == departure.event
+        is_near_bug |= candidates.is_of_feature(candidates.facts(step.event))
+        is_bundled = _is_bundled(candidates) or (has_feature and not is_near_bug)
+        if not (is_near_bug or _matters(step, step.event in links, candidates, is_bundled)):
             continue
         effects = writer.effect_writer(step.event)
         label = ""
-        if step.kind == "crash":
+        if step.kind == "crash" and has_feature:
+            gist = effects.changes_of([*witness.fields, *candidates.feature_fields])
+        elif step.kind == "crash":
             gist = [*_losses(step)]
-        elif _is_bundled(candidates):
+        elif is_bundled:
             changes = effects.changes_of(witness.fields) or effects.main_changes()[:1]
             changes = changes or _removals(step)
-            gist = [*changes, *_outputs(step, is_terse=True)]
+            outputs = _outputs(step, is_terse=True)
+            gist = [
+                *_main(step, effects, candidates, "flat"),
+                *(text for effect, text in outputs.items() if effect.essential),
+                *changes,
+            ]
+            if step.witness or not has_feature:
+                gist += outputs.values()
             bare_label, flat_label = step.short_labels
             if not step.witness and len(flat_label) > _SHORT_LABEL:
                 label = bare_label
+            elif has_feature and len(step.label) <= _SHORT_LABEL:
+                label = step.label  # with the id that links it to the feature's steps
         else:
             detail: Detail = "full" if step.witness else "flat"
-            changes = [*effects.changes_of(witness.fields, detail), *effects.main_changes(detail)]
+            changes = effects.main_changes(detail)
             if step.kind == "start":  # what it did to the stored state may be the bug
                 changes = [effect.flat for effect in step.short_effects if effect.kind == "state"]
-            gist = [*dict.fromkeys([*_removals(step), *changes]), *_outputs(step, is_terse=False)]
+            outputs = _outputs(step, is_terse=False)
+            main = _main(step, effects, candidates, detail)
+            is_removal = main and main == effects.removals_from([str(step.main)])
+            gist = [
+                *main,
+                *effects.changes_of(witness.fields, detail),
+                *(text for effect, text in outputs.items() if effect.kind == "sends"),
+                *changes,
+                *([] if is_removal else _removals(step)),
+                *outputs.values(),
+            ]
             if step.witness or len(step.label) <= _SHORT_LABEL:
                 label = step.label
         if step.kind in STEPS and (witness.liveness or not gist) and not effects.main_changes():
@@ -111,11 +140,28 @@ def _as_evidence(
             timers = [effect for effect in step.short_effects if effect.kind == "state"]
             gist += [timer.forms[2] for timer in timers if timer.flat not in gist]
         is_in_timeline = step.kind not in (*STEPS, *WIRE) and witness.record is not None
+        gist = [*dict.fromkeys(gist)]
+        if step.kind in STEPS and step.nodes[0] not in candidates.hidden:
+            gist = gist[:_MAX_EFFECTS]  # a program's packets and files are harder to rank
         if gist or not is_in_timeline:
             yield replace(step, gist=tuple(gist), gist_label=label)
 
 
-def _matters(step: Step, is_link: bool, candidates: Candidates) -> bool:
+def _main(step: Step, effects: EffectWriter, candidates: Candidates, detail: Detail) -> list[str]:
+    """Describe the effect that a step's line of code made, or else an error that it logged."""
+    if candidates.facts(step.event).errors:
+        return [effect.flat for effect in step.short_effects if effect.kind == "text"][:1]
+    if step.main is None or step.nodes[0] in candidates.hidden:
+        return []  # the line of a program is not that of one effect
+    if isinstance(step.main, str):
+        return [effects.change_of(step.main, detail)]
+    made = candidates.events[step.event]["effects"][step.main]
+    kind = "emits" if "observe" in made else "sends" if "send" in made else "list"
+    outputs = _outputs(step, is_terse=False) | _outputs(step, is_terse=detail == "flat")
+    return [text for effect, text in outputs.items() if effect.kind == kind][:1]
+
+
+def _matters(step: Step, is_link: bool, candidates: Candidates, is_bundled: bool) -> bool:
     """Return whether to show a step, which is a link of the chain or else the last of its kind."""
     witness = candidates.witness
     facts = candidates.facts(step.event)
@@ -125,7 +171,7 @@ def _matters(step: Step, is_link: bool, candidates: Candidates) -> bool:
     if step.witness or witness.liveness or witness.is_exception or facts.errors:
         return True  # a stall lies in the routine steps
     is_about_subject = candidates.mentions_subject(facts)
-    if _is_bundled(candidates):
+    if is_bundled:
         is_bystander = step.kind in STEPS and facts.node not in witness.nodes
         leads_on = any(effect.kind == "sends" and effect.essential for effect in step.short_effects)
         if is_bystander and not leads_on and not witness.operations:
@@ -155,15 +201,18 @@ def _losses(crash: Step) -> Iterator[str]:
     yield from (effect.flat for effect in crash.short_effects if effect.kind == "loss")
 
 
-def _outputs(step: Step, *, is_terse: bool) -> Iterator[str]:
-    """Yield a step's effects on anything but its state. ``is_terse`` omits the routine ones."""
-    for effect in step.short_effects:
+def _outputs(step: Step, *, is_terse: bool) -> dict[Effect, str]:
+    """Word a step's effects on anything but its state. ``is_terse`` omits the routine ones."""
+    texts = {}
+    for effect in sorted(step.short_effects, key=lambda effect: not effect.essential):
         is_routine = effect.kind in ("sends", "list") and not effect.essential
         if effect.kind in ("state", "removal") or (is_routine and is_terse):
             continue
-        if not is_terse and (step.witness or effect.essential):
-            yield effect.forms[-1]
-        elif is_terse and effect.kind == "sends" and len(effect.flat) > 2 * _SHORT_LABEL:
-            yield effect.forms[1]  # without the fields, which the delivery shows
+        is_link = effect.essential or (step.witness and not is_terse)
+        if is_link and effect.kind != "emits" and len(effect.forms[-1]) <= _SHORT_EFFECT:
+            texts[effect] = effect.forms[-1]
+        elif is_terse and effect.kind == "sends" and len(effect.flat) > _SHORT_EFFECT:
+            texts[effect] = effect.forms[1]  # without the fields, which the delivery shows
         else:
-            yield effect.flat
+            texts[effect] = effect.flat
+    return texts

@@ -21,6 +21,7 @@ from splitbrain.report.explanation.events.facts import (
     facts_in,
     kind_of_event,
     root_field,
+    type_name,
 )
 from splitbrain.report.explanation.events.faults import FaultIndex
 from splitbrain.report.explanation.field_values.values import INCIDENTAL
@@ -68,6 +69,7 @@ class Candidates:
         central: The facts of ``subject`` that are the witness's keys and values.
         late_us: The latency above which a message is remarkably late.
         feature_fields: The fields of a subclass's feature that may have the bug.
+        feature_types: The names of that feature's messages and timers.
     """
 
     def __init__(
@@ -76,6 +78,7 @@ class Candidates:
         self.witness = witness
         self.events = events
         self.feature_fields: frozenset[str] = frozenset()
+        self.feature_types: Collection[str] = ()
         self.is_unanswered = witness.liveness and bool(witness.operations)
         self.has_traced = EXECUTABLES in events.header
 
@@ -141,6 +144,12 @@ class Candidates:
     def changes_field(self, step: EventFacts) -> bool:
         """Return whether a step changes one of the witness's fields."""
         return any(root_field(path) in self.witness.fields for path, _ in step.cells)
+
+    def is_of_feature(self, step: EventFacts) -> bool:
+        """Return whether a step uses a field, a message or a timer of the feature."""
+        types = {step.trigger, *map(type_name, step.sent)}
+        fields = {root_field(path) for path, _ in step.cells}
+        return not (types.isdisjoint(self.feature_types) and fields.isdisjoint(self.feature_fields))
 
     def is_routine(self, step: EventFacts) -> bool:
         """Return whether a step of a traced server shows nothing that concerns the violation.

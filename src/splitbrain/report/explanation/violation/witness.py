@@ -50,6 +50,7 @@ if TYPE_CHECKING:
 
 # A name that contains a digit, such as "job-7". Without the bound, it would take quadratic time.
 _IDENTIFIER = re.compile(r"[^\W\d][\w.-]{0,80}\d\w*")
+_PAIR = re.compile(r"\('[\w.-]{1,80}', \d{1,18}\)")  # an id such as "('n1', 2)"
 _NUMBERS = re.compile(r"[\[{(]\d+(?:, \d+)*,?[\]})]")  # such as "[7, 9]", "{7}" or "(7,)"
 
 
@@ -64,6 +65,7 @@ class Witness:
         happened: What happened instead.
         time_us: When the violation became certain.
         nodes: The nodes involved.
+        quoted_nodes: The nodes that ``happened`` names.
         events: The trace events that conflict, the most important last.
         operations: The client operations that conflict.
         fields: The state fields whose values are wrong.
@@ -82,6 +84,7 @@ class Witness:
         record: The run from which to read a timeline; None for a stored run or a state machine.
         is_exception: Whether an exception or a hang ended the run.
         other_detectors: The detectors that ran beside the one whose check failed.
+        is_predicate: Whether the check is a predicate, so that ``nodes`` has all that it reads.
     """
 
     check: str
@@ -90,6 +93,7 @@ class Witness:
     happened: str
     time_us: int
     nodes: tuple[str, ...] = ()
+    quoted_nodes: tuple[str, ...] = ()
     events: tuple[int, ...] = ()
     operations: tuple[WitnessOperation, ...] = ()
     fields: tuple[str, ...] = ()
@@ -108,6 +112,7 @@ class Witness:
     record: RunRecord | None = field(default=None, compare=False)
     is_exception: bool = False
     other_detectors: tuple[str, ...] = ()
+    is_predicate: bool = False
 
 
 def witness_of(run: RunResult, kind: str, violation: Violated, events: LazyEvents) -> Witness:
@@ -147,7 +152,9 @@ def witness_of(run: RunResult, kind: str, violation: Violated, events: LazyEvent
         holders = _nodes_with_any(fields, processes) or run.scenario.nodes
         nodes = _distinct([*counterexample.nodes, *holders])
         values = witness.values or _quoted_values(witness.happened, run.cluster)
-        witness = replace(witness, nodes=nodes, fields=fields, values=values)
+        witness = replace(witness, nodes=nodes, fields=fields, values=values, is_predicate=True)
+    words = re.findall(r"[\w-]+", _PAIR.sub("", witness.happened))
+    witness = replace(witness, quoted_nodes=_distinct(word for word in words if word in processes))
     return _with_last_change(witness, events)
 
 
@@ -286,6 +293,7 @@ def _notes_on_ids(keys: Sequence[Any], names: TransactionNames) -> list[str]:
 def _quoted_values(message: str, cluster: Cluster) -> tuple[Any, ...]:
     """Return what an invariant's message seems to name, as in ``lost job-7`` or ``lost [7, 9]``."""
     identifiers = [name for name in _IDENTIFIER.findall(message) if name not in cluster.nodes]
+    identifiers += _PAIR.findall(message)
     listed_numbers = []
     for listing in _NUMBERS.findall(message):
         listed_numbers += [int(digits) for digits in re.findall(r"\d{1,18}", listing)]

@@ -189,6 +189,13 @@ class EffectWriter:
         )
         return [self._in_brief(group[0], detail) for group in groups if group]
 
+    def change_of(self, field: str, detail: Detail = "flat") -> str:
+        """Describe the most relevant change of a field that the step changed."""
+        changes = (change for change in self._shown_changes() if change.field == field)
+        subject_cells = self._candidates.subject_cells(self._step)
+        first = min(changes, key=lambda one: (one.cell not in subject_cells, one.is_removal))
+        return self._in_brief(first, detail)
+
     def _in_brief(self, change: Change, detail: Detail = "flat") -> str:
         is_crash = self._event["kind"] == "crash"
         if change.is_removal and not is_crash:
@@ -367,7 +374,7 @@ class EffectWriter:
             text = self._line.format_value(log_line, _ERROR_WIDTH)
         else:
             text = self._line.format_payload(log_line)
-        return Effect("text", (f"logs {text.full}{more}",))
+        return Effect("text", (f"logs {text.full}{more}",), essential=bool(step.errors))
 
     def _list_sends(self, sends: list[Item], effects: list[_TraceEffect]) -> Effect:
         """List the messages that lead to the violation, or else the most relevant ones."""

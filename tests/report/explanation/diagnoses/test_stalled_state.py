@@ -1,0 +1,128 @@
+"""A stall ends with its nodes' fields and timers, as the simulator itself has them."""
+
+import random
+import re
+
+import pytest
+
+import splitbrain as sb
+from splitbrain.report.explanation.model import Explanation
+from splitbrain.report.explanation.narrative.brief import story_lines
+
+pytestmark = pytest.mark.moderate
+
+
+@sb.timer
+class Alarm:
+    slot: int
+
+
+@sb.message
+class Poke:
+    pass
+
+
+@sb.process
+class Fidget:
+    """Changes fields, and sets and cancels timers, as its script says, until the script ends."""
+
+    me: sb.NodeId
+    peers: tuple[sb.NodeId, ...]
+    script: int = 0
+    complaint: str = ""
+    turn: int = sb.durable(0)
+    a: int = sb.volatile(0)
+    b: int = sb.durable(0)
+    seen: tuple[int, ...] = sb.volatile(())
+
+    def on_start(self, ctx):
+        ctx.set_timer(Alarm(0), 5 * sb.MS)
+
+    @sb.on_timer(Alarm)
+    def ring(self, ctx, timer):
+        self.poked(ctx, self.me, Poke())
+
+    @sb.on(Poke)
+    def poked(self, ctx, src, message):
+        if self.turn == 25:
+            return
+        self.turn += 1
+        draw = random.Random(f"{self.script} {self.me} {self.turn}")
+        setattr(self, draw.choice("ab"), draw.randrange(1, 99))
+        self.seen += (self.turn,)
+        ctx.cancel_timer(Alarm(draw.randrange(3)))
+        ctx.set_timer(Alarm(draw.randrange(3)), draw.choice([7, 30, 9000]) * sb.MS)
+        ctx.send(draw.choice(self.peers), Poke())
+
+
+def finishes(state):
+    for process in state.values():
+        if process.turn <= 25:
+            raise AssertionError(process.complaint)
+
+
+def stalled_run(seed, complaint):
+    draw = random.Random(seed)
+    outage = draw.choice([{"for": "10ms"}, {}])
+    scenario = {
+        "protocol": Fidget,
+        "nodes": 4,
+        "duration": "1s",
+        "parameters": {"script": seed, "complaint": complaint},
+        "faults": [{"at": f"{draw.randrange(10, 90)}ms", "crash": "n2", **outage}],
+        "checks": [{"eventually-always": {"that": finishes, "bound": "700ms"}}],
+    }
+    return sb.run(scenario, seed)
+
+
+def test_fields_and_timers_are_those_of_the_real_nodes():
+    timer_counts = set()
+    for seed in range(12):
+        run = stalled_run(seed, ["it hangs", "n2 hangs", "n3 waits for n1"][seed % 3])
+        found = sb.explain(run)
+        assert found.stalled_state
+        for sentence in found.stalled_state:
+            name, parts = sentence.split(" now has ")
+            *fields, timers = parts.split("; ")
+            node = run.cluster.nodes[name]
+            assert node.up
+            assert fields
+            for field, text in (field.split("=") for field in fields):
+                value = getattr(node.process, field)
+                if isinstance(value, tuple):
+                    assert text in (str([*value]), f"({len(value)} items)")
+                else:
+                    assert text == str(value)
+            slots = sorted(timer.slot for timer in node.timers)
+            if not slots:
+                assert timers == "no pending timer"
+            elif timers != f"timers {len(slots)} × Alarm":
+                assert sorted(map(int, re.findall(r"slot=(\d)", timers))) == slots
+            timer_counts.add(len(slots))
+        lines = [*story_lines(found)]
+        assert 1 <= len(lines) - 1 - next(n for n, line in enumerate(lines) if " x " in line) <= 3
+    assert {0, 1, 2} <= timer_counts
+
+
+def nodes_of(run):
+    return [sentence.split()[0] for sentence in sb.explain(run).stalled_state]
+
+
+def test_the_nodes_are_those_that_the_message_names():
+    assert nodes_of(stalled_run(1, "n3 waits for n1, and lacks ('n4', 2)")) == ["n3", "n1"]
+
+
+def test_without_names_the_nodes_are_those_that_last_changed():
+    run = stalled_run(1, "it hangs")
+    actors = [event["node"] for event in run.cluster.recorder.events() if event.get("delta")]
+    running = [node for node in dict.fromkeys(reversed(actors)) if run.cluster.nodes[node].up]
+    assert nodes_of(run) == running[:3]
+
+
+def test_the_long_form_and_a_stored_explanation_have_the_state():
+    found = sb.explain(stalled_run(1, "n3 hangs"))
+    stored = found.to_json()
+    assert Explanation.from_json(stored).stalled_state == found.stalled_state
+    assert "n3 now has" in str(found)
+    del stored["stalled_state"]  # as release 1.2 wrote it
+    assert "now has" not in " ".join(Explanation.from_json(stored).brief_lines())
