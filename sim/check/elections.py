@@ -91,6 +91,18 @@ class Elections:
         terms = {tenure.term for tenure in self.leaderships if tenure.term}  # views begin at 0
         return self.highest_term - len(terms)
 
+    def tenures_during(self, start_us: int, end_us: int | None = None) -> list[Leadership]:
+        """Return the leader tenures that overlap the interval from ``start_us`` to ``end_us``.
+
+        Without ``end_us``, return the tenures that include the instant ``start_us``.
+        """
+        last_us = start_us if end_us is None else end_us
+        return [
+            tenure
+            for tenure in self.leaderships
+            if tenure.from_us <= last_us and start_us <= tenure.to_us
+        ]
+
     def to_json(self) -> dict[str, Any]:
         """Return the election metrics as a JSON-serializable dict, with times in µs."""
         spans = self.leaderless_intervals

@@ -64,6 +64,9 @@ def test_deposed_leader_overlaps_its_successor_until_stepping_down() -> None:
     found = of((10, "a", UP, 1), (30, "b", UP, 2), (45, "a", DOWN, 1))
     a, b = found.leaderships
     assert found.multi_leader_intervals == [((30, 45), (a, b))]
+    assert found.tenures_during(40) == [a, b]
+    assert found.tenures_during(46) == [b]
+    assert found.tenures_during(0, 20) == [a]
 
 
 def test_step_down_for_another_term_is_ignored() -> None:
