@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from dataclasses import fields
 from unittest.mock import Mock, create_autospec
 
 import pytest
@@ -20,7 +21,17 @@ def test_dir_lists_what_the_reference_documents(run: sb.RunResult) -> None:
     page = (DOCS / "api.md").read_text(encoding="utf-8")
     entry = page.partition("#### `sb.RunResult`")[2].partition("\n#### ")[0]
     documented = re.findall(r"^(?:- `|##### `RunResult\.)([a-z_]+)`", entry, re.MULTILINE)
-    assert dir(run) == sorted(documented)
+    assert [name for name in dir(run) if not name.startswith("_")] == sorted(documented)
+
+
+def test_dir_lists_special_methods_and_what_a_subclass_adds(run: sb.RunResult) -> None:
+    class Labelled(sb.RunResult):
+        def describe(self) -> str:
+            return self.label
+
+    labelled = Labelled(**{f.name: getattr(run, f.name) for f in fields(run) if f.init})
+    labelled.label = "baseline"
+    assert {"describe", "label", "__class__", "_repr_html_"} <= {*dir(labelled)}
 
 
 def test_the_other_attributes_keep_working_even_in_a_mock(run: sb.RunResult) -> None:
