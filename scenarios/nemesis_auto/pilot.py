@@ -32,6 +32,7 @@ from dataclasses import dataclass, replace
 from statistics import median_low
 from typing import Any
 
+from splitbrain._compat.pickles import completes_old_pickles
 from splitbrain.protocols.values import MS, SECOND, NodeId
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.nemesis_auto.fault_model import fault_model
@@ -61,6 +62,7 @@ _WARM_UP_US = 3 * SECOND
 _STEPS = (10, 15, 20, 30, 50, 70, 100)  # the leading digits of a rounded time
 
 
+@completes_old_pickles()
 @dataclass(frozen=True, slots=True)
 class Pilot:
     """What the pilot runs showed. Times are in µs, and 0 if there was nothing to measure.

@@ -23,14 +23,18 @@ DIGESTS = {
     for release in RELEASES
     for name, recorded in read_json(HERE / release / "pickles" / "digests.json").items()
 }
-RESULTS = [f"{release}/pickles/{name}" for release in RELEASES for name in ("campaign", "sweep")]
+OTHERS = [
+    f"{release}/pickles/{name}"
+    for release in RELEASES
+    for name in ("campaign", "sweep", "failures", "fixed", "assumptions", "property")
+]
 
 
 def load(name):
     return pickle.loads(gzip.decompress((HERE / f"{name}.pickle.gz").read_bytes()))
 
 
-@pytest.mark.parametrize("name", [*DIGESTS, *RESULTS])
+@pytest.mark.parametrize("name", [*DIGESTS, *OTHERS])
 def test_old_pickle_prints_and_can_be_pickled_again(name):
     old = load(name)
     # Pickling reads each field of each frozen record inside, and so finds any that is missing.
@@ -42,6 +46,12 @@ def test_old_pickle_prints_and_can_be_pickled_again(name):
 def test_old_scenario_keeps_its_events(name):
     search = SimpleNamespace(runs=lambda release: [sb.run(load(name))])
     assert digests(search, None) == DIGESTS[name]
+
+
+@pytest.mark.parametrize("release", RELEASES)
+def test_fix_is_tested_against_an_old_campaign(release):
+    result = sb.fixed(load(f"{release}/pickles/failures"))
+    assert (result.verdict.verdict, result.failing_seed) == ("violated", 1)
 
 
 def test_run_without_setup_remarks_gets_none():

@@ -23,6 +23,7 @@ from splitbrain._api.failing_runs import guarded_imports
 from splitbrain._api.importable_names import interactive_code
 from splitbrain._api.loading import dotted, load_with
 from splitbrain._api.verdicts import CheckedResult
+from splitbrain._compat.pickles import completes_old_pickles
 from splitbrain._version import __version__
 from splitbrain.report.campaign_brief import limits_of_pass
 from splitbrain.scenarios.check_origins import CHECK_ORIGINS
@@ -61,6 +62,7 @@ _MAX_SEEDS_PER_NEEDED = 5
 _SEEDS_PASS = Obligation("seeds-pass", "new seeds that could have shown the failure")
 
 
+@completes_old_pickles()
 @dataclass(frozen=True, slots=True, kw_only=True)
 class FixResult(CheckedResult):
     """The result of `fixed`. ``passed`` is True only if the verdict is `Ok`.

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import Field, fields
+from dataclasses import MISSING, Field, fields
 from typing import Any, TypeVar
 
 T = TypeVar("T", bound=type)
@@ -33,8 +33,12 @@ def restore_result(result: Any, state: list[Any]) -> None:
             object.__setattr__(result, declared.name, value)
 
 
+def _default(field: Field[Any]) -> Any:
+    return field.default if field.default_factory is MISSING else field.default_factory()
+
+
 def completes_old_pickles(**former: object) -> Callable[[T], T]:
-    """Decorate a dataclass with slots, to which fields with plain defaults have been appended.
+    """Decorate a dataclass with slots, to which fields with defaults have been appended.
 
     A field that a pickle lacks gets its value in ``former``, or else its default.
     """
@@ -46,7 +50,7 @@ def completes_old_pickles(**former: object) -> Callable[[T], T]:
         else:
             attributes, slots = state
             stored = {**(attributes or {}), **slots}
-        defaults = {field.name: field.default for field in declared}
+        defaults = {field.name: _default(field) for field in declared}
         for name, value in (defaults | former | stored).items():
             object.__setattr__(record, name, value)
 

@@ -8,6 +8,7 @@ import pickle
 from pathlib import Path
 
 import splitbrain as sb
+from splitbrain.protocols.assumptions import Assumptions
 from tests.compat.fuzz_events import OwnFile, digests
 
 PICKLES = Path(__file__).resolve().parent / "pickles"
@@ -20,6 +21,7 @@ SCENARIOS = {
     "nemesis": {**RAFT, "nemesis": {"stop": "1s"}},
     "regions": {**RAFT, "topology": REGIONS},
 }
+FAILING = {**RAFT, "nemesis": "auto", "checks": [{"finally": {"that": "operator:not_"}}]}
 
 
 def main() -> None:
@@ -27,6 +29,11 @@ def main() -> None:
     events = {name: digests(OwnFile(data, (1,)), None) for name, data in SCENARIOS.items()}
     objects["campaign"] = sb.campaign(SCENARIOS["calls"], seeds=1, workers=1)
     objects["sweep"] = sb.sweep(SCENARIOS["calls"], {"nodes": [3]}, seeds=1, workers=1)
+    # A scenario keeps its trial run once a seed has needed it, and a campaign its failures.
+    objects["failures"] = sb.campaign(FAILING, seeds=1, workers=1)
+    objects["fixed"] = sb.fixed(objects["failures"])
+    objects["assumptions"] = Assumptions(crashes="none")
+    objects["property"] = sb.always("some node exists", bool)
     PICKLES.mkdir(exist_ok=True)
     (PICKLES / "digests.json").write_text(json.dumps(events, indent=2) + "\n")
     for name, value in objects.items():
