@@ -38,7 +38,7 @@ PROGRAMS := tests/sim/programs
 # The simulation of Python programs patches the interpreter's internals, which differ between versions.
 PYTHON_PROGRAM_TESTS := $(PROGRAMS) tests/classic_bugs tests/scenarios/reruns/test_runtime_choice.py \
   tests/report/explanation/step_selection/test_absences.py tests/report/explanation/reruns/test_app_state.py \
-  tests/report/explanation/diagnoses/test_threads.py
+  tests/report/explanation/reruns/test_threads.py
 APART := -n 2 --dist loadfile $(EXTERNAL)
 # Ends a recipe of two pytest runs, so that the second one's green summary is not the last word.
 SUM_UP = case "$$failed,$$?" in \

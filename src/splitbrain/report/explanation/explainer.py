@@ -27,7 +27,6 @@ from splitbrain.report.explanation.diagnoses.exceptions import (
 )
 from splitbrain.report.explanation.diagnoses.stalled_state import describe_stalled_state
 from splitbrain.report.explanation.diagnoses.stopped_timers import describe_stopped_timers
-from splitbrain.report.explanation.diagnoses.threads import with_threads
 from splitbrain.report.explanation.events.payloads import add_printable_parts
 from splitbrain.report.explanation.model import Explanation, has_proven_cause, with_diagnoses
 from splitbrain.report.explanation.narrative.story_steps import with_gists
@@ -43,6 +42,7 @@ from splitbrain.report.explanation.reruns.locations import program_steps, with_l
 from splitbrain.report.explanation.reruns.needed_faults import try_without_faults
 from splitbrain.report.explanation.reruns.same_failure import Failure
 from splitbrain.report.explanation.reruns.start_races import describe_start_race
+from splitbrain.report.explanation.reruns.threads import with_threads
 from splitbrain.report.explanation.step_selection.candidates import Candidates
 from splitbrain.report.explanation.step_selection.chain import Chain
 from splitbrain.report.explanation.step_selection.selection import select_steps, steps_of_feature
