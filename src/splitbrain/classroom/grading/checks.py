@@ -17,7 +17,7 @@ from splitbrain.protocols.api import MS, SECOND, Log, Map
 from splitbrain.protocols.client import ok
 from splitbrain.protocols.contract import kind_of
 from splitbrain.protocols.differences import Presence, describe_difference
-from splitbrain.report.explanation.model import MAX_STEPS
+from splitbrain.report.explanation.parts import MAX_STEPS
 from splitbrain.report.number_format import format_timestamp
 from splitbrain.scenarios.checks.inputs.checker_inputs import down_times, stable_from
 from splitbrain.scenarios.checks.user_defined.user_functions import WitnessedMessage

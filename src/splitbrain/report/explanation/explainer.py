@@ -28,9 +28,10 @@ from splitbrain.report.explanation.diagnoses.exceptions import (
 from splitbrain.report.explanation.diagnoses.stalled_state import describe_stalled_state
 from splitbrain.report.explanation.diagnoses.stopped_timers import describe_stopped_timers
 from splitbrain.report.explanation.events.payloads import add_printable_parts
-from splitbrain.report.explanation.model import Explanation, has_proven_cause, with_diagnoses
+from splitbrain.report.explanation.model import Explanation, with_diagnoses
 from splitbrain.report.explanation.narrative.story_steps import with_gists
 from splitbrain.report.explanation.narrative.story_timeline import with_timeline
+from splitbrain.report.explanation.parts import has_proven_cause
 from splitbrain.report.explanation.reruns.app_state import with_app_state
 from splitbrain.report.explanation.reruns.departures.search import (
     Finding,

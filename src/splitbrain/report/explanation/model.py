@@ -8,204 +8,31 @@ from __future__ import annotations
 import posixpath
 import textwrap
 from collections.abc import Iterator, Mapping
-from typing import Any, Literal
+from typing import Any
 
 import msgspec
-from msgspec import Struct
 from msgspec.structs import replace
 
-from splitbrain._runtime.text import join_with_or
-from splitbrain.report.diagnosis.model import Cause
+from splitbrain.report.explanation.parts import (
+    Departure,
+    Effect,
+    ExplanationParts,
+    Location,
+    Step,
+    WitnessOperation,
+    remarks_on,
+)
 from splitbrain.report.number_format import NOTHING, format_timestamp
-from splitbrain.report.run_timeline.model import Entry
 from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import columns
 from splitbrain.sim.cluster.recorder import encode_json
 
-MAX_STEPS = 12
+__all__ = ["Departure", "Effect", "Explanation", "Location", "Step", "WitnessOperation"]
+
 _WIDTH = 98
 
 
-class Location(Struct, frozen=True):
-    """A line of source code. ``file`` is relative to the root from which it was imported."""
-
-    file: str
-    line: int
-    function: str = ""
-
-    def __str__(self) -> str:
-        return f"{self.file}:{self.line}"
-
-
-class WitnessOperation(Struct, frozen=True, kw_only=True):
-    """A client operation that is part of a violation.
-
-    Attributes:
-        id: The operation's id in the trace.
-        client: The node that invoked it.
-        request: The call, such as ``put(k1, c1.72)``.
-        outcome: ``ok``, ``fail``, or ``info`` if it may or may not have taken effect.
-        result: What it returned, as text.
-        start_us: The time of the invocation.
-        end_us: The time of the response; None if there was none.
-        offending: Whether this is the operation whose result is wrong.
-        note: Its part in the violation, such as ``expected c1.72``.
-        invoked: The trace event of the invocation, if known.
-        completed: The trace event of the response, if known.
-    """
-
-    id: int
-    client: str
-    request: str
-    outcome: Literal["ok", "fail", "info"]
-    result: str
-    start_us: int
-    end_us: int | None
-    offending: bool = False
-    note: str = ""
-    invoked: int | None = None
-    completed: int | None = None
-
-
-class Effect(Struct, frozen=True):
-    """One effect of a step, in several lengths.
-
-    Attributes:
-        kind: What it is about.
-        forms: Its wordings, from the shortest to the full text.
-        essential: Whether it is a link in the chain that leads to the violation.
-    """
-
-    kind: Literal[
-        "outcome", "removal", "waiting", "loss", "emits", "sends", "list", "state", "text"
-    ]
-    forms: tuple[str, ...]
-    essential: bool = False
-
-    @property
-    def flat(self) -> str:
-        """The shortest form in which objects have their numbers and flags."""
-        if self.kind in ("sends", "list"):
-            return self.forms[2]
-        return self.forms[1] if self.kind in ("state", "emits", "waiting") else self.forms[0]
-
-
-class Step(Struct, frozen=True, kw_only=True):
-    """One trace event of an explanation.
-
-    Attributes:
-        event: The event's id in the trace.
-        time_us: Its time.
-        kind: Its kind in the trace, such as ``message``, ``timer``, ``drop``, ``crash``, ``fault``.
-        nodes: Where it happened: empty for a fault, and several if a message was dropped on its
-            way to each of them. The first is the event's own node.
-        action: What happened, such as ``receives Vote(yes=False) from n2``.
-        label: The payload alone, for a diagram, such as ``Vote(yes=False)``.
-        sender: The node that sent the message, if the event concerns one.
-        sent_us: When that message was sent.
-        effects: What followed: state changes, observations, messages sent, state lost in a crash.
-        witness: Whether the check itself named this event.
-        location: For a step of a Python node, the line that made its main change or effect. If the
-            run could not be repeated, the handler that ran.
-        short_labels: The label without fields, and with only the fields that are no collections.
-        short_effects: The ``effects`` with their shorter forms. Both of these are empty in an
-            explanation that release 0.5 or an earlier one stored.
-        action_parts: For an action that has a label, its words before the label, between the label
-            and the sender, and after the sender. Empty if release 0.6 or an earlier one stored it.
-        main: The field, or the index among the event's effects, that matters most in this step.
-        gist: The effects that concern the violation, the most relevant first. The short form shows
-            those that fit. None if release 1.1 or an earlier one stored it.
-        gist_label: The form of the label that the short form shows, if it is not the flat one.
-        is_aside: Whether only the long form shows this step.
-    """
-
-    event: int
-    time_us: int
-    kind: str
-    nodes: tuple[str, ...]
-    action: str
-    label: str
-    sender: str | None = None
-    sent_us: int | None = None
-    effects: tuple[str, ...] = ()
-    witness: bool = False
-    location: Location | None = None
-    short_labels: tuple[str, ...] = ()
-    short_effects: tuple[Effect, ...] = ()
-    action_parts: tuple[str, ...] = ()
-    main: str | int | None = None
-    gist: tuple[str, ...] | None = None
-    gist_label: str = ""
-    is_aside: bool = False
-
-    @property
-    def text(self) -> str:
-        """The action and its effects, on one line."""
-        return f"{self.action}: {'; '.join(self.effects)}" if self.effects else self.action
-
-
-class Departure(Struct, frozen=True, kw_only=True):
-    """The step at which a subclass departed from the class that it extends.
-
-    Attributes:
-        event: The step's id in the trace. It is one of the explanation's steps.
-        time_us: Its time.
-        node: Its node.
-        method: The subclass's method that made the difference.
-        location: The changed line, in that method or in a helper that it called.
-        statement: The statement on that line; empty if the location is the method's definition.
-        did: What only the subclass did.
-        bundled_class: The name of the bundled class; empty for a protocol written from scratch.
-        bundled_would: What only the method of the bundled class, or of ``parent_class``, would have
-            done, given the same state.
-        is_cause: Whether the change is small, and the seed ran again without it from this step on,
-            and did not fail this way. Otherwise the step is merely a difference.
-        is_persistent: Whether the method kept differing, so that this step is only the onset.
-        parent_class: The user's own base class, if the subclass was compared with that.
-        feature: The methods that could only be undone together, any of which may have the bug. It
-            is empty for a small change.
-    """
-
-    event: int
-    time_us: int
-    node: str
-    method: str
-    location: Location
-    statement: str
-    did: tuple[str, ...]
-    bundled_class: str
-    bundled_would: tuple[str, ...]
-    is_cause: bool
-    is_persistent: bool
-    parent_class: str = ""
-    feature: tuple[str, ...] = ()
-
-    @property
-    def title(self) -> str:
-        """Whether it is the cause, and in which method it is."""
-        what = "Cause" if self.is_cause else "Difference"
-        onset = ", from here on" if self.is_persistent else ""
-        return f"{what}{onset}, in {self.method}"
-
-    @property
-    def heading(self) -> str:
-        """Whether it is the cause, and where it is in the code."""
-        return f"{self.title}: {self.statement}" if self.statement else self.title
-
-    def lines(self) -> list[str]:
-        """Return the heading, a line for each of the two classes, and any doubt about the step."""
-        other = f"{self.parent_class or 'bundled'}:"
-        lines = [
-            self.heading,
-            f"{'yours:':<{len(other)}} {'; '.join(self.did)}",
-            f"{other:<6} {'; '.join(self.bundled_would)}",
-        ]
-        if self.feature:
-            lines.append(f"This step may be right. The bug may be in {join_with_or(self.feature)}")
-        return lines
-
-
-class Explanation(Struct, frozen=True, kw_only=True):
+class Explanation(ExplanationParts, frozen=True, kw_only=True):
     """Why a run failed: the property, the witness operations and the steps that broke it.
 
     ``str()`` gives the text that the terminal shows.
@@ -239,27 +66,6 @@ class Explanation(Struct, frozen=True, kw_only=True):
         stalled_state: After a missed deadline, a sentence for each of up to three nodes, with its
             last changed fields and its pending timers.
     """
-
-    check: str
-    kind: str
-    property: str
-    happened: str
-    time_us: int
-    nodes: tuple[str, ...] = ()
-    operations: tuple[WitnessOperation, ...] = ()
-    steps: tuple[Step, ...] = ()
-    faults: tuple[str, ...] = ()
-    state: tuple[tuple[str, str], ...] = ()
-    frames: tuple[Location, ...] = ()
-    notes: tuple[str, ...] = ()
-    idle_threads: tuple[str, ...] = ()
-    causes: tuple[Cause, ...] = ()
-    needless_faults: int = 0
-    is_missed_deadline: bool = False
-    departure: Departure | None = None
-    timeline: tuple[Entry, ...] = ()
-    diagnoses: tuple[str, ...] | None = None
-    stalled_state: tuple[str, ...] = ()
 
     def to_json(self) -> dict[str, Any]:
         """Return the explanation as a JSON-serializable dict."""
@@ -334,11 +140,6 @@ class Explanation(Struct, frozen=True, kw_only=True):
         return render_report([f"VIOLATED: {self.check}", *self.lines(wrap=True)])
 
 
-def has_proven_cause(explanation: Explanation) -> bool:
-    """Return whether a rerun has shown that the explanation's departure is the cause."""
-    return explanation.departure is not None and explanation.departure.is_cause
-
-
 def with_diagnoses(explanation: Explanation, *texts: str, first: bool = False) -> Explanation:
     """Add notes that the short form shows too. Any other note is a detail."""
     notes = explanation.notes
@@ -346,12 +147,6 @@ def with_diagnoses(explanation: Explanation, *texts: str, first: bool = False) -
     if first:
         return replace(explanation, notes=(*texts, *notes), diagnoses=(*texts, *shown))
     return replace(explanation, notes=(*notes, *texts), diagnoses=(*shown, *texts))
-
-
-def remarks_on(step: Step, explanation: Explanation) -> list[str]:
-    """Return the lines of the explanation's departure if it is this step, and otherwise none."""
-    departure = explanation.departure
-    return departure.lines() if departure and departure.event == step.event else []
 
 
 def _sentences(*sentences: str) -> Iterator[str]:

@@ -14,7 +14,8 @@ from splitbrain.report.explanation import explainer
 from splitbrain.report.explanation.events.facts import facts_in
 from splitbrain.report.explanation.explainer import explain
 from splitbrain.report.explanation.field_values.values import format_payload
-from splitbrain.report.explanation.model import MAX_STEPS, Explanation, Step
+from splitbrain.report.explanation.model import Explanation, Step
+from splitbrain.report.explanation.parts import MAX_STEPS
 from splitbrain.report.explanation.wording.steps import without_repeated_drops
 from splitbrain.report.failure_narrative import counterexample, narrate_failure, summarize_violation
 from splitbrain.sim.trace.read import read_trace

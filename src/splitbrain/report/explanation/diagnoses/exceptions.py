@@ -9,7 +9,8 @@ from msgspec import UNSET
 from msgspec.structs import replace
 
 from splitbrain._runtime.error_attribution import RunError, RunHung
-from splitbrain.report.explanation.model import Effect, Explanation, Step, with_diagnoses
+from splitbrain.report.explanation.model import Explanation, with_diagnoses
+from splitbrain.report.explanation.parts import Effect, Step
 from splitbrain.report.explanation.reruns.locations import error_frames, raising_line
 from splitbrain.report.sanitize import one_line
 from splitbrain.report.trace_index import LazyEvents

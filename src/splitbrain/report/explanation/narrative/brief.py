@@ -6,8 +6,8 @@ import textwrap
 from collections.abc import Iterator, Sequence
 
 from splitbrain._runtime.text import truncate
-from splitbrain.report.explanation.model import Departure, Explanation
 from splitbrain.report.explanation.narrative.story import Row, story_of
+from splitbrain.report.explanation.parts import Departure, ExplanationParts
 from splitbrain.report.sanitize import one_line
 from splitbrain.report.table import WIDTH as WIDTH
 from splitbrain.report.table import coloured
@@ -52,20 +52,20 @@ def _without_middle(lines: list[str], kept: int, indent: str) -> list[str]:
     return [*lines[:kept], f"{indent}… {omitted:,} more lines", *lines[-kept:]]
 
 
-def counterexample_lines(heading: str, explanation: Explanation) -> Iterator[str]:
+def counterexample_lines(heading: str, explanation: ExplanationParts) -> Iterator[str]:
     """Yield the property that was violated, after ``heading``, and the short form below it."""
     yield from wrapped(f"{heading} violates: {explanation.property}")
     yield from brief_lines(explanation, faults=True)
 
 
-def brief_lines(explanation: Explanation, faults: bool) -> Iterator[str]:
+def brief_lines(explanation: ExplanationParts, faults: bool) -> Iterator[str]:
     """Yield the lines of `Explanation.brief_lines`."""
     yield from story_lines(explanation, faults=faults, reason=explanation.happened)
     yield from cause_lines(explanation)
 
 
 def story_lines(
-    explanation: Explanation, *, faults: bool = True, reason: str = ""
+    explanation: ExplanationParts, *, faults: bool = True, reason: str = ""
 ) -> Iterator[str]:
     """Yield the timed rows of the story, up to the violation and any ``reason`` for it.
 
@@ -99,7 +99,7 @@ def _row_lines(row: Row, start: str) -> list[str]:
     return lines
 
 
-def violation_lines(explanation: Explanation, guarantee: str = "") -> Iterator[str]:
+def violation_lines(explanation: ExplanationParts, guarantee: str = "") -> Iterator[str]:
     """Yield what happened and what should have, below any ``guarantee`` that broke later."""
     label = "VIOLATED"
     headline = guarantee or f"{explanation.check}: {explanation.happened}"
@@ -111,7 +111,7 @@ def violation_lines(explanation: Explanation, guarantee: str = "") -> Iterator[s
     yield from wrapped(f"expected: {explanation.property}", "  ")
 
 
-def cause_lines(explanation: Explanation) -> Iterator[str]:
+def cause_lines(explanation: ExplanationParts) -> Iterator[str]:
     """Yield what is known of the cause: the departure, the stack, diagnoses and output."""
     if explanation.departure is not None:
         yield from _departure_lines(explanation.departure)

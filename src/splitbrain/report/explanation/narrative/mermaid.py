@@ -12,7 +12,7 @@ from collections.abc import Iterable, Iterator
 from operator import itemgetter
 
 from splitbrain._runtime.text import truncate
-from splitbrain.report.explanation.model import Explanation, Step, WitnessOperation, remarks_on
+from splitbrain.report.explanation.parts import ExplanationParts, Step, WitnessOperation, remarks_on
 from splitbrain.report.number_format import format_timestamp
 from splitbrain.report.sanitize import one_line
 
@@ -26,7 +26,7 @@ _MAX_LENGTH = 400
 """Limit per text, since Mermaid refuses a diagram of more than 50,000 characters."""
 
 
-def to_mermaid(explanation: Explanation) -> str:
+def to_mermaid(explanation: ExplanationParts) -> str:
     """Return the source of a Mermaid sequence diagram of an explanation, without a code fence."""
     names = _participants(explanation)
     # Generated ids keep the names out of the statements, where `end` or `a->b` would be syntax.
@@ -47,7 +47,7 @@ def to_mermaid(explanation: Explanation) -> str:
     return "\n    ".join(["sequenceDiagram", *lines])
 
 
-def _participants(explanation: Explanation) -> list[str]:
+def _participants(explanation: ExplanationParts) -> list[str]:
     """Return the names of the lanes, with ``n2`` before ``n10``."""
     used = {op.client for op in explanation.operations}
     for step in explanation.steps:
@@ -57,7 +57,7 @@ def _participants(explanation: Explanation) -> list[str]:
     return sorted(used or explanation.nodes or ["cluster"], key=lambda name: (len(name), name))
 
 
-def _timeline(explanation: Explanation, ids: dict[str, str]) -> list[str]:
+def _timeline(explanation: ExplanationParts, ids: dict[str, str]) -> list[str]:
     """Return the statements for the steps and the operations, in order of time."""
     timed = [
         (step.time_us, line)

@@ -12,8 +12,8 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from splitbrain._runtime.text import is_repetition, join_nodes, shorten
-from splitbrain.report.explanation.model import (
-    Explanation,
+from splitbrain.report.explanation.parts import (
+    ExplanationParts,
     Step,
     WitnessOperation,
     has_proven_cause,
@@ -38,7 +38,7 @@ class Row(NamedTuple):
     shorter: tuple[str, ...] = ()
 
 
-def story_of(explanation: Explanation) -> list[Row]:
+def story_of(explanation: ExplanationParts) -> list[Row]:
     """Return the rows of the story, of which the last is the violation."""
     entries = [entry for entry in explanation.timeline if _is_shown(entry, explanation)]
     steps = [step for step in explanation.steps if not step.is_aside]
@@ -75,7 +75,7 @@ def story_of(explanation: Explanation) -> list[Row]:
     return [*rows, Row(explanation.time_us, explanation.time_us, MARKS["violation"], ending)]
 
 
-def _is_shown(entry: Entry, explanation: Explanation) -> bool:
+def _is_shown(entry: Entry, explanation: ExplanationParts) -> bool:
     """Leave out the violation, which is added last, and statistics that cannot explain it."""
     if entry.kind == "violation":
         return False
@@ -95,7 +95,7 @@ def _tells(entry: Entry, step: Step) -> bool:
     return (entry.kind, step.kind) == ("repair", "start") and entry.nodes == step.nodes
 
 
-def _is_echo(step: Step, entries: Sequence[Entry], explanation: Explanation) -> bool:
+def _is_echo(step: Step, entries: Sequence[Entry], explanation: ExplanationParts) -> bool:
     """Return whether the check names a step for an election that has an entry of its own."""
     elections = [(entry.from_us, entry.nodes) for entry in entries if entry.kind == "leader"]
     return (step.time_us, step.nodes) in elections and not _is_departure(step, explanation)
@@ -111,7 +111,7 @@ def _follows_step(entry: Entry, steps: Sequence[Step]) -> bool:
     return bool(crashes and others) and others[0].event < crashes[0].event
 
 
-def _operation_row(op: WitnessOperation, explanation: Explanation) -> Row:
+def _operation_row(op: WitnessOperation, explanation: ExplanationParts) -> Row:
     text = f"{op.client}: {shorten(op.request, _REQUEST_WIDTH)} → {op.result}"
     is_news = op.note and not is_repetition(op.note, explanation.happened)
     if is_news and not has_proven_cause(explanation):
@@ -119,7 +119,7 @@ def _operation_row(op: WitnessOperation, explanation: Explanation) -> Row:
     return Row(op.start_us, op.start_us if op.end_us is None else op.end_us, " ", text)
 
 
-def _group_repeats(steps: Sequence[Step], explanation: Explanation) -> Iterator[list[Step]]:
+def _group_repeats(steps: Sequence[Step], explanation: ExplanationParts) -> Iterator[list[Step]]:
     """Group neighbouring steps that differ only in their node, or only in their sender."""
     group: list[Step] = []
     for step in steps:
@@ -135,11 +135,11 @@ def _group_repeats(steps: Sequence[Step], explanation: Explanation) -> Iterator[
         yield group
 
 
-def _is_departure(step: Step, explanation: Explanation) -> bool:
+def _is_departure(step: Step, explanation: ExplanationParts) -> bool:
     return explanation.departure is not None and explanation.departure.event == step.event
 
 
-def _step_row(group: Sequence[Step], explanation: Explanation) -> Row:
+def _step_row(group: Sequence[Step], explanation: ExplanationParts) -> Row:
     step = group[0]
     bare, flat = step.short_labels or (step.label, step.label)
     labels = [step.gist_label or flat, flat, bare]
@@ -167,7 +167,9 @@ def _group_action(group: Sequence[Step], label: str) -> str:
     return text
 
 
-def _with_effects(row: Row, actions: Sequence[str], step: Step, explanation: Explanation) -> Row:
+def _with_effects(
+    row: Row, actions: Sequence[str], step: Step, explanation: ExplanationParts
+) -> Row:
     """Word a step's row in several lengths. ``actions`` has ever shorter forms of its trigger.
 
     The first effect is the one that the line of code made, so every wording keeps both.
@@ -187,7 +189,7 @@ def _with_effects(row: Row, actions: Sequence[str], step: Step, explanation: Exp
     return row._replace(mark=mark, text=text, shorter=tuple(shorter))
 
 
-def _line_of_code(step: Step, explanation: Explanation) -> str:
+def _line_of_code(step: Step, explanation: ExplanationParts) -> str:
     """Return a step's location as a suffix, unless it would distract from the user's change."""
     if step.location is None or has_proven_cause(explanation) or _is_departure(step, explanation):
         return ""

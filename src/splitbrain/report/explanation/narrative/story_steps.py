@@ -20,7 +20,7 @@ from collections.abc import Iterator, Sequence
 from msgspec.structs import replace
 
 from splitbrain.report.explanation.field_values.values import Detail
-from splitbrain.report.explanation.model import Departure, Effect, Step
+from splitbrain.report.explanation.parts import Departure, Effect, Step
 from splitbrain.report.explanation.step_selection.candidates import Candidates
 from splitbrain.report.explanation.step_selection.chain import Chain
 from splitbrain.report.explanation.wording.effects import EffectWriter

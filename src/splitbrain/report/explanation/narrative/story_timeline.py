@@ -8,11 +8,12 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
+from typing import TypeVar
 
 from msgspec.structs import replace
 
 from splitbrain.report.explanation.events.faults import FaultIndex
-from splitbrain.report.explanation.model import Explanation, has_proven_cause
+from splitbrain.report.explanation.parts import ExplanationParts, has_proven_cause
 from splitbrain.report.explanation.violation.witness import Witness
 from splitbrain.report.run_timeline import entry_of, read_facts, summarize
 from splitbrain.report.run_timeline.facts import Fact
@@ -31,11 +32,12 @@ _MAX_REPAIRS = 2  # more of them are folded into their faults
 _MAX_OUTCOMES = 5
 _MAX_CLOCKS = 2
 _ABOUT_SERVICE = ("outage", "slow", "majority", "election")
+_Parts = TypeVar("_Parts", bound=ExplanationParts)
 
 
 def with_timeline(
-    explanation: Explanation, witness: Witness, events: LazyEvents, blamed: Collection[int]
-) -> Explanation:
+    explanation: _Parts, witness: Witness, events: LazyEvents, blamed: Collection[int]
+) -> _Parts:
     """Add the timeline to an explanation that has its steps. ``blamed`` has indexes of faults."""
     record = witness.record
     if record is None:
@@ -139,7 +141,7 @@ def _since(facts: list[Fact], since_us: int) -> list[Fact]:
     ]
 
 
-def _is_notable(fact: Fact, explanation: Explanation) -> bool:
+def _is_notable(fact: Fact, explanation: ExplanationParts) -> bool:
     if fact.kind == "operation":  # a witness operation has a row of its own
         return not any(
             op.client in fact.nodes and fact.at_us in (op.start_us, op.end_us)
@@ -191,7 +193,7 @@ def _outcome_lines(outcomes: list[Fact], faults: list[Fact]) -> list[list[Fact]]
     return lines if len(lines) <= _MAX_OUTCOMES else summarize(outcomes, _MAX_OUTCOMES)
 
 
-def _clock_entries(explanation: Explanation, witness: Witness) -> Iterator[Entry]:
+def _clock_entries(explanation: ExplanationParts, witness: Witness) -> Iterator[Entry]:
     """Yield the wrong clocks. One rerun does not prove them needed, so a cause gets the room."""
     if witness.clocks:
         text = "; ".join(witness.clocks)

@@ -17,7 +17,8 @@ from splitbrain._runtime.error_attribution import SourceLine, is_user_frame
 from splitbrain._runtime.introspection.handler_source import handling_line
 from splitbrain.protocols.spec import spec_of
 from splitbrain.report.explanation.events.facts import own_type, type_name
-from splitbrain.report.explanation.model import Explanation, Location
+from splitbrain.report.explanation.model import Explanation
+from splitbrain.report.explanation.parts import Location
 from splitbrain.report.explanation.reruns.step_lines import Lines, StepLines, trace_steps
 from splitbrain.scenarios.checks.recovery import recovers
 from splitbrain.scenarios.reruns.bounded_reruns import stall_evident_us, stop_when

@@ -10,7 +10,7 @@ from statistics import median
 from typing import Any, NamedTuple
 
 from splitbrain.report.explanation.events.facts import own_type, payload
-from splitbrain.report.explanation.model import WitnessOperation
+from splitbrain.report.explanation.parts import WitnessOperation
 from splitbrain.report.explanation.violation.witness import Witness
 from splitbrain.report.number_format import duration, format_timestamp
 from splitbrain.report.trace_index import LazyEvents

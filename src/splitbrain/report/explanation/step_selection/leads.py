@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from itertools import product
 
 from splitbrain.report.explanation.events.facts import EventFacts, Fact, facts_in, root_field
-from splitbrain.report.explanation.model import WitnessOperation
+from splitbrain.report.explanation.parts import WitnessOperation
 from splitbrain.report.explanation.step_selection.candidates import Candidates
 from splitbrain.sim.trace.validate import STEPS, Event
 

@@ -23,7 +23,7 @@ from splitbrain.report.explanation.events.facts import (
     root_field,
     type_name,
 )
-from splitbrain.report.explanation.model import MAX_STEPS
+from splitbrain.report.explanation.parts import MAX_STEPS
 from splitbrain.report.explanation.step_selection.candidates import Candidates
 from splitbrain.report.explanation.step_selection.chain import Chain
 from splitbrain.sim.trace.validate import STEPS, Event

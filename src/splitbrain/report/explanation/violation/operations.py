@@ -10,7 +10,7 @@ from operator import itemgetter
 from typing import Any, NamedTuple
 
 from splitbrain._runtime.text import truncate
-from splitbrain.report.explanation.model import WitnessOperation
+from splitbrain.report.explanation.parts import WitnessOperation
 from splitbrain.sim.check.evidence import format_trace_value, to_trace_form
 from splitbrain.sim.check.linearizable import Failure
 from splitbrain.sim.check.result import Counterexample

@@ -33,7 +33,7 @@ from splitbrain.report.explanation.field_values.values import (
     Phrase,
     concerns,
 )
-from splitbrain.report.explanation.model import Effect
+from splitbrain.report.explanation.parts import Effect
 from splitbrain.report.explanation.step_selection.candidates import Candidates
 from splitbrain.report.explanation.step_selection.chain import Chain
 from splitbrain.report.number_format import duration

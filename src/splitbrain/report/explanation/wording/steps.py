@@ -11,7 +11,7 @@ from splitbrain.report.explanation.events.faults import blocked_links
 from splitbrain.report.explanation.field_values.changes import Change
 from splitbrain.report.explanation.field_values.line_formatter import LineFormatter
 from splitbrain.report.explanation.field_values.values import Phrase
-from splitbrain.report.explanation.model import Effect, Step
+from splitbrain.report.explanation.parts import Effect, Step
 from splitbrain.report.explanation.step_selection.candidates import Candidates
 from splitbrain.report.explanation.step_selection.chain import Chain
 from splitbrain.report.explanation.wording.effects import (

@@ -18,7 +18,7 @@ from splitbrain.report.explanation.field_values.values import (
     Subject,
     format_payload,
 )
-from splitbrain.report.explanation.model import Departure, Location
+from splitbrain.report.explanation.parts import Departure, Location
 from splitbrain.report.explanation.reruns.departures.search import Finding
 from splitbrain.report.explanation.reruns.departures.shadow import Behaviour, read_fields, value_of
 from splitbrain.report.explanation.violation.witness import Witness
