@@ -103,3 +103,16 @@ def test_the_finder_precedes_the_import_hook_of_pytest(tmp_path):
     test = tmp_path / "test_order.py"
     test.write_text("import sys\ndef test(): assert sys.meta_path[0].__name__ == 'CompatFinder'")
     assert "1 passed" in python("-c", f"import splitbrain, pytest; pytest.main([{str(test)!r}])")
+
+
+@pytest.mark.slow
+def test_package_resolves_both_its_moved_names_and_its_moved_modules() -> None:
+    code = (
+        "from splitbrain.report import explanation;"
+        "print(explanation.chain.__name__, explanation.explain.__module__)"
+    )
+    done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
+    assert done.stdout.split() == [
+        "splitbrain.report.explanation.step_selection.chain",
+        "splitbrain.report.explanation.explainer",
+    ]
