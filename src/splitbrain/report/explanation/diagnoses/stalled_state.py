@@ -16,6 +16,7 @@ from splitbrain.report.explanation.events.facts import canonical, payload, type_
 from splitbrain.report.explanation.field_values.changes import entries_of, subscript
 from splitbrain.report.explanation.field_values.values import format_payload
 from splitbrain.report.explanation.step_selection.candidates import Candidates
+from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.sim.trace.replay import UP_AFTER, StateReplay
 from splitbrain.sim.trace.validate import STEPS
 
@@ -30,6 +31,10 @@ def describe_stalled_state(
     candidates: Candidates, initial_states: Mapping[str, Any]
 ) -> tuple[str, ...]:
     """Describe the nodes that the check names, or else those that last changed their state."""
+    witness = candidates.witness
+    is_bundled = witness.record is not None and witness.record.is_bundled
+    if is_bundled and CheckName.parse(witness.check).id == "converged":
+        return ()  # the verdict quotes both states, and no timer is the user's
     # A program's host runs all of its timers by one of its own, so the trace does not show them.
     servers = candidates.servers - candidates.hidden.keys()
     replay = StateReplay(initial_states)
@@ -40,7 +45,6 @@ def describe_stalled_state(
             if event["kind"] in STEPS and change != event["t"]:  # not merely a timestamp
                 changed_at.setdefault(event["node"], {})[field] = event["id"]
 
-    witness = candidates.witness
     named = witness.quoted_nodes if witness.is_predicate else witness.nodes + witness.quoted_nodes
     nodes = [node for node in dict.fromkeys(named) if node in servers and replay.is_up(node)]
     if not nodes:

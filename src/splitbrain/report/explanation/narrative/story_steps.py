@@ -142,7 +142,8 @@ def _as_evidence(
         is_in_timeline = step.kind not in (*STEPS, *WIRE) and witness.record is not None
         gist = [*dict.fromkeys(gist)]
         if step.kind in STEPS and step.nodes[0] not in candidates.hidden:
-            gist = gist[:_MAX_EFFECTS]  # a program's packets and files are harder to rank
+            # A client's timers are routine. A program's packets and files are too hard to rank.
+            gist = gist[: _MAX_EFFECTS if step.nodes[0] in candidates.servers else 1]
         if gist or not is_in_timeline:
             yield replace(step, gist=tuple(gist), gist_label=label)
 
