@@ -397,10 +397,16 @@ def _failure(scenario: Scenario, node: NodeId, at_us: int) -> Fault | None:
 def _find_leader(scenario: Scenario, fault_free: Cluster, end_us: int) -> tuple[str, bool]:
     """Return the role at which to aim faults, or "", and whether it stays with its holder."""
     declared = _leader_role(scenario, fault_free)
+    at_us = min(end_us, scenario.duration_us // 3)
+    if scenario.kinds.infers_leader:
+        # The server that acknowledges writes may be a fixed primary, which has no successors.
+        return declared, any(
+            _successor(scenario, declared, node, at_us, may_have_moved=True) is None
+            for node in nodes_with_role(fault_free, scenario.nodes, declared)
+        )
     if declared == "leader" or not scenario.release.finds_leaders_and_bursts_writes:
         return declared, False
     holders = _sole_holders(scenario, fault_free)
-    at_us = min(end_us, scenario.duration_us // 3)
     successors = {
         role: _successor(scenario, role, node, at_us, may_have_moved=role == declared)
         for role, node in holders.items()

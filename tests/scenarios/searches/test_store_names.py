@@ -9,6 +9,7 @@ import pytest
 
 import splitbrain as sb
 from splitbrain.protocols.contract import declaration_of, with_guessed_names
+from splitbrain.scenarios.nemesis_auto.generator import auto_settings
 from splitbrain.scenarios.runner import build
 from splitbrain.scenarios.runs.store_names import parse_store_names
 from splitbrain.search.campaign.caveat_fields import caveat_fields
@@ -301,6 +302,17 @@ def test_leader_without_a_role_is_the_server_that_acknowledges_writes(store):
     assert sorted(modes)[1:] == [(True, "boss"), (True, "worker")]
     assert nodes[successor].process.mode == "boss"
     assert "the leader is the server that last acknowledged a write" in " ".join(run.notes)
+
+
+def test_inferred_leader_gets_successions_only_if_another_server_takes_over(store):
+    def has_successions(protocol):
+        settings = auto_settings(sb.load(protocol)).to_json()
+        assert settings["leader_role"] == "leader"
+        return "leader successions" in settings["variations"]
+
+    assert has_successions(store({"role": "mode", '"leader"': '"boss"', '"follower"': '"worker"'}))
+    assert has_successions(PatientBackup)
+    assert not has_successions(FirstNodeStore)
 
 
 @sb.message
