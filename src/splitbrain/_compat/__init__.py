@@ -9,6 +9,9 @@ in imports, with ``python -m``, in scenarios and in stored data. A package or mo
 with one of these names takes precedence, however it is installed. If yours is a folder without an
 ``__init__.py``, Python merges it with the former package, and looks in your folder first.
 
+**Functions that have left a module.** They can still be imported from it. But a patch there, for
+example with ``mock.patch``, does not reach splitbrain's own calls, so patch the current module.
+
 **Protocol parameters.** Some have two names, such as ``tolerates`` and the older ``bears``. Either
 works wherever a parameter can be given, but not both at once. Traces and disks keep the older name.
 A later release may change which name a bundled scenario uses. To change such a parameter from code,
