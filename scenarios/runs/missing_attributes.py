@@ -11,7 +11,8 @@ _GUESSES = {
     "history": ("operations", "ops", "calls", "requests"),
     "cluster.nodes": ("nodes", "processes", "state", "states"),
     "plan": ("faults",),
-    "verdict": ("result", "status", "outcome"),
+    "verdict": ("result", "status", "outcome", "violation", "violations"),
+    "end_us": ("time", "duration"),
     "passed": ("ok", "success"),
 }
 """The names that users try first, by the attribute of a run that they are looking for."""

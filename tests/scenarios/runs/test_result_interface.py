@@ -47,6 +47,8 @@ def test_the_other_attributes_keep_working_even_in_a_mock(run: sb.RunResult) -> 
         ("events", "did you mean run.observations?"),
         ("nodes", "did you mean run.cluster.nodes?"),
         ("operations", "did you mean run.history?"),
+        ("violations", "did you mean run.verdict?"),
+        ("duration", "did you mean run.end_us?"),
         ("verdicts", "did you mean run.verdict?"),
         ("detection_time_s", "run.measures"),
     ],
