@@ -264,3 +264,10 @@ def test_advised_bound_of_gossip_heartbeat_follows_its_interval(nodes):
         sections = read_yaml("\n".join(advice_for(run_of(timed))).encode()).value
         assert run_of({**timed, **sections}).passed
     assert not advice_for(run_of({**raw, "link": {"loss": "30%"}}))
+
+
+def test_three_phase_commit_without_a_workload_is_told_to_add_one():
+    raw = {"protocol": "3pc", "nodes": 3, "duration": "2s", "checks": ["atomic-commit"]}
+    assert run_of(raw).verdict.why.endswith("no `workload`; add one that invokes Transact")
+    call = {"at": "1s", "node": "n1", "invoke": "Transact", "with": {"add": {"n2/x": 1}}}
+    assert run_of({**raw, "workload": [call]}).passed

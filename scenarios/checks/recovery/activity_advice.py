@@ -18,6 +18,7 @@ from splitbrain.scenarios.checks.recovery.service_limits import (
 )
 from splitbrain.scenarios.traffic.client_processes import Directions
 from splitbrain.scenarios.traffic.workload import operations_of
+from splitbrain.sim.check.commit import DECISIONS
 from splitbrain.sim.check.linearizable.activity import OBSERVED
 from splitbrain.sim.check.result import Result, Unknown
 from splitbrain.sim.validation import format_flow
@@ -32,6 +33,8 @@ def with_activity_advice(run: RunResult, result: Result) -> Result:
         return result
     advice = _on_unread_keys(run) if result.obligation == OBSERVED else _on_pinned_clients(run)
     advice = advice or _on_script(run)
+    if result.obligation == DECISIONS:
+        advice = advice or describe_missing_activity(run)
     return replace(result, why=f"{result.why}; {advice}") if advice else result
 
 
