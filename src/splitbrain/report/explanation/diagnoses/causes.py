@@ -77,7 +77,7 @@ def _with_last_refusal(explanation: Explanation, run: RunResult, events: LazyEve
     cause = replace(refusals[-1], is_circumstantial=True)
     explanation = replace(explanation, causes=(cause,))
     is_in_story = any(step.event == cause.event and not step.is_aside for step in explanation.steps)
-    if is_in_story or explanation.is_missed_deadline:
+    if (is_in_story and explanation.departure is None) or explanation.is_missed_deadline:
         return with_diagnoses(explanation, cause.text, first=True)
     return replace(explanation, notes=(cause.text, *explanation.notes))
 

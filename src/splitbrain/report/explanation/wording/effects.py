@@ -100,6 +100,10 @@ class EffectWriter:
         is_witness = self._step.id in self._candidates.named
         # The fields by name and the effects by index, from the most telling to the least.
         ranked: list[str | int] = [*named, *linked] if is_witness else [*linked, *named]
+        if self._step.trigger not in self._candidates.feature_types:
+            # In a bundled handler, only these changes lead the reader to the subclass's code.
+            added = self._candidates.feature_fields
+            ranked = [*(field for field in changed if root_field(field) in added), *ranked]
         ranked += [*relevant, *durable, *observations[-1:], *changed, *outputs]
         return ranked[0] if ranked else None
 
