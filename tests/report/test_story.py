@@ -99,7 +99,7 @@ def test_outage_without_end_says_when_the_clients_have_stopped_asking():
 
 def test_summary_of_partial_outages_says_how_long_they_last():
     (text,) = texts(sb.run("cap-partition", checks=[]), "outage")
-    assert re.fullmatch(r"some requests .* do not succeed for .*\ds, while others do", text)
+    assert re.fullmatch(r"some requests .* stop succeeding for .*\ds, while others succeed", text)
 
 
 def test_loss_is_not_repeated_below_the_fault_that_says_as_much():

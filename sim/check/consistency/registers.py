@@ -76,7 +76,7 @@ class Registers:
         value = missed.operation.value
         witnesses = [operation for operation in found.operations if operation.result == value]
         roles = dict.fromkeys(witnesses, "saw that write")
-        roles[missed.operation] = "the write that it missed"
+        roles[missed.operation] = "the missed write"
         roles[stale.operation] = f"expected {format_trace_value(value)} or a later value"
         named = tuple(roles.get(operation, "") for operation in found.operations)
         return found.about(value, key=stale.operation.key, roles=named)._replace(summary="")

@@ -236,14 +236,14 @@ def test_outages_are_called_mostly_idle_only_if_each_is():
 def test_summary_of_partial_outages_names_up_to_three_clients(clients, where):
     failures = [failure(200, f"n{number + 2}", takes=200) for number in range(clients)]
     assert outages(STEADY, *failures, nodes=5) == [
-        f"200 some requests at {where} do not succeed for 200ms, while others do"
+        f"200 some requests at {where} stop succeeding for 200ms, while others succeed"
     ]
 
 
 def test_summary_of_partial_outages_names_no_client_if_one_is_that_of_a_type():
     reads = [failure(ms, "n1", takes=150, operation="Get") for ms in (200, 350, 500)]
     assert outages(STEADY, *reads, failure(200, "n2", 200), failure(200, "n3", 200)) == [
-        "200 some requests do not succeed for 200ms, or until the end, while others do"
+        "200 some requests stop succeeding for 200ms, or until the end, while others succeed"
     ]
 
 

@@ -180,7 +180,9 @@ def failures_in_a_row(run, line, count, names, span):
     assert int(count) in counts
 
 
-@sentence(r"some requests(?: at (?:NODES|(\d+) clients))? do not succeedLASTING, while others do")
+@sentence(
+    r"some requests(?: at (?:NODES|(\d+) clients))? stop succeedingLASTING, while others succeed"
+)
 def some_requests_fail(run, line, names, count, lasting):
     subjects = [("request", client) for client in who(run.replies())]
     subjects += [(name, "") for name in {one["value"]["$"] for one in run.replies()}]

@@ -399,5 +399,5 @@ def _describe_partial(facts: Sequence[Fact]) -> str:
     where = format_nodes(clients) if are_few else f"{len(clients)} clients"
     whose = f" at {where}" if all(fact.nodes for fact in facts) else ""
     # An entry's times are those at which its outages begin, which may be long before they end.
-    summary = f"some requests{whose} do not succeed{_lengths(facts)}, while others do"
+    summary = f"some requests{whose} stop succeeding{_lengths(facts)}, while others succeed"
     return first_fitting(_clauses(facts), summary)

@@ -52,7 +52,7 @@ def test_senders_are_merged_whatever_their_names_are():
 def test_nodes_are_merged_only_if_they_did_the_same():
     did = [{"effects": (f"emits Decided(commit={commit})",)} for commit in (True, True, False)]
     both, other, *_ = brief(*(vote(n, "n1", node=f"n{n + 2}", **did[n]) for n in range(3)))
-    assert "(also n3)" in both
+    assert "(also at n3)" in both
     assert "commit=False" in other
 
 

@@ -7,7 +7,10 @@ import re
 import pytest
 
 import splitbrain as sb
+from splitbrain.protocols.commit.two_phase import TwoPhaseCommit
 from splitbrain.report.campaign_brief import first_failure_heading, first_failure_lines
+from splitbrain.report.diagnosis.model import Cause
+from splitbrain.report.explanation.diagnoses import causes
 from splitbrain.report.explanation.model import Effect, Explanation, Location, Step
 from splitbrain.report.explanation.narrative.brief import story_lines
 from splitbrain.report.explanation.narrative.story import story_of
@@ -151,3 +154,70 @@ def test_a_campaign_prints_a_long_reason_once_and_whole():
     text = " ".join(" ".join(lines).split())
     assert reason in text
     assert text.count("n1 waits") == 1
+
+
+def test_nodes_that_crash_together_crash_in_one_row_and_each_keeps_its_loss():
+    crashes = [
+        Step(
+            event=1,
+            time_us=1000,
+            kind="crash",
+            nodes=(node,),
+            action="crashes",
+            label="",
+            gist=(loss,),
+        )
+        for node, loss in [("n1", "loses x=0"), ("n2", "loses x=1")]
+    ]
+    found, _ = story(*crashes, timeline=(Entry(1000, 1000, "fault", "n1, n2 crash", ("n1", "n2")),))
+    rows = [row.text for row in story_of(found)[:-1]]
+    assert rows == ["n1, n2 crash; n1 loses x=0", "n2 loses x=1"]
+
+
+@sb.timer
+class Audit:
+    pass
+
+
+@sb.process
+class CountsDecisions(TwoPhaseCommit):
+    """Counts each decision twice, and publishes the count later."""
+
+    counted: int = sb.volatile(0)
+    published: int = sb.volatile(0)
+
+    def decide(self, ctx, *arguments, **options):
+        super().decide(ctx, *arguments, **options)
+        self.counted += 2
+        ctx.set_timer(Audit(), after=sb.MS)
+
+    @sb.on_timer(Audit)
+    def audit(self, ctx, timer):
+        self.published = self.counted
+
+
+def publishes_outcomes(state):
+    return all(node.published <= len(node.outcomes) for node in state.values())
+
+
+def counted_twice():
+    checks = [{"always": {"that": publishes_outcomes}}]
+    run = sb.run("two-phase-commit", protocol=CountsDecisions, faults=[], checks=checks)
+    return sb.explain(run)
+
+
+def test_in_a_bundled_handler_the_field_of_the_subclass_comes_first():
+    first, *_ = story_of(counted_twice())
+    assert first.text.endswith("from n4; counted 0 → 2; outcomes[n1, 1, 1]=True")
+
+
+def test_a_refusal_is_no_diagnosis_of_a_feature_that_breaks_a_safety_rule(monkeypatch):
+    def refusals(run, events, steps):
+        return [
+            Cause(kind="no-vote", reason="lock", node="n1", text="n1 votes no", event=steps[-1])
+        ]
+
+    monkeypatch.setattr(causes, "explain_refusals", refusals)
+    found = counted_twice()
+    assert "n1 votes no" in str(found)
+    assert "n1 votes no" not in "".join(found.brief_lines())

@@ -62,7 +62,7 @@ def test_no_line_of_a_feature_is_the_cause_and_its_methods_are_listed():
     assert departure.feature == ("on_start", "disseminate_heartbeat", "unwrap")
     assert "Cause" not in brief(explanation) + str(explanation)
     assert "may be in on_start, disseminate_heartbeat or unwrap" in str(explanation)
-    assert "may be right" in brief(explanation)
+    assert "not necessarily the bug" in brief(explanation)
     assert "may be in" not in brief(explanation)
     assert Explanation.from_json(explanation.to_json()) == explanation
 

@@ -94,8 +94,8 @@ def test_listed_faults_are_the_first_two_crashes_of_n1_whatever_else_happens(see
     faults = [(row.from_us, row.text) for row in story_of(found) if row.mark == "!"]
     # The violation is the restart after the second crash, so no later fault has acted.
     hidden = sorted(at for at in seconds if at < second and at != first)
-    begin = "needless faults begin" if len(hidden) > 1 else "a needless fault begins"
-    rows = [(at, begin) for at in hidden[:1]]
+    begin = "nonessential faults begin" if len(hidden) > 1 else "a nonessential fault begins"
+    rows = [(at, f"{begin} (not shown)") for at in hidden[:1]]
     rows += [(first, "n1 crashes"), (second, "n1 crashes")]
     assert faults == [(at * sb.SECOND, text) for at, text in sorted(rows)]
     crashes = [(step.nodes, step.time_us) for step in found.steps if step.kind == "crash"]

@@ -127,7 +127,7 @@ def cause_lines(explanation: ExplanationParts) -> Iterator[str]:
 
 
 def _departure_lines(departure: Departure) -> Iterator[str]:
-    meaning = "undoing it avoids this failure" if departure.is_cause else "a clue, but may be right"
+    meaning = "undoing it avoids this failure" if departure.is_cause else "not necessarily the bug"
     yield from _wrap(f"{departure.title} ({departure.location}): {meaning}", "* ", "    ")
     if departure.statement:
         yield from wrapped(departure.statement, "    ")

@@ -6,7 +6,7 @@ contribute was decided with the trace at hand, in `story_timeline` and `story_st
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -50,7 +50,7 @@ def story_of(explanation: ExplanationParts) -> list[Row]:
         same = [entry for entry in entries if _tells(entry, step)]
         if len(same) == 1:
             merged.setdefault(same[0], step)
-    steps = [step for step in steps if step not in merged.values()]
+    steps = [_without_crash(step, merged) for step in steps if step not in merged.values()]
 
     faults = []
     outcomes = []
@@ -93,6 +93,13 @@ def _tells(entry: Entry, step: Step) -> bool:
     if (entry.kind, step.kind) == ("fault", "crash"):
         return step.nodes[0] in entry.nodes
     return (entry.kind, step.kind) == ("repair", "start") and entry.nodes == step.nodes
+
+
+def _without_crash(step: Step, entries: Iterable[Entry]) -> Step:
+    """Reduce a crash to its losses, if the row of another node's crash has told it already."""
+    if step.kind == "crash" and _gist(step) and any(_tells(entry, step) for entry in entries):
+        return replace(step, action=_gist(step)[0], gist=_gist(step)[1:])
+    return step
 
 
 def _is_echo(step: Step, entries: Sequence[Entry], explanation: ExplanationParts) -> bool:
@@ -161,7 +168,7 @@ def _group_action(group: Sequence[Step], label: str) -> str:
     elif nodes and not is_on_wire:
         text = f"{nodes[0]} {text}"
     if len(nodes) > 1:
-        text += f" (also {join_nodes(nodes[1:])})"
+        text += f" (also at {join_nodes(nodes[1:])})"
     elif len(group) > len(senders):
         text += f" ({len(group)} times)"
     return text

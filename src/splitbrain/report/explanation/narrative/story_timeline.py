@@ -78,7 +78,8 @@ def with_timeline(
         text = f"other faults: {others.text}" if faults else others.text
         entries.insert(0, Entry(others.from_us, others.to_us, "fault", text))
     if hidden:
-        text = "needless faults begin" if len(hidden) > 1 else "a needless fault begins"
+        text = "nonessential faults begin" if len(hidden) > 1 else "a nonessential fault begins"
+        text += " (not shown)"
         entries.insert(0, Entry(hidden[0].at_us, hidden[0].at_us, "fault", text))
     entries.sort(key=lambda entry: entry.from_us)
     ending = f"{CheckName.parse(witness.check).without_module()} is violated"

@@ -117,7 +117,7 @@ class _Conflict:
         if not missed_writes:
             return {}
         missed = missed_writes[-1]
-        roles = {missed: "the write that it missed"}
+        roles = {missed: "the missed write"}
         # A write that had not been acknowledged yet is binding only because somebody saw it.
         if missed.kind != "ok" or (missed.end or 0) >= self._offending.start:
             later = self._prefix[self._prefix.index(missed) + 1 :]
