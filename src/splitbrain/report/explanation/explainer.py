@@ -31,7 +31,6 @@ from splitbrain.report.explanation.events.payloads import add_printable_parts
 from splitbrain.report.explanation.model import Explanation, with_diagnoses
 from splitbrain.report.explanation.narrative.story_steps import with_gists
 from splitbrain.report.explanation.narrative.story_timeline import with_timeline
-from splitbrain.report.explanation.parts import has_proven_cause
 from splitbrain.report.explanation.reruns.app_state import with_app_state
 from splitbrain.report.explanation.reruns.departures.search import (
     Finding,
@@ -388,8 +387,8 @@ def _with_steps(
         needless_faults=len(witness.trials.needless),
         departure=departure,
     )
-    if witness.liveness and not has_proven_cause(explanation):
-        stalled_state = describe_stalled_state(candidates, initial_states)
+    if witness.liveness:
+        stalled_state = describe_stalled_state(candidates, initial_states, departure)
         explanation = msgspec.structs.replace(explanation, stalled_state=stalled_state)
     return _or_else(partial(with_timeline, explanation, witness, events, blamed), explanation)
 

@@ -6,6 +6,7 @@ import re
 import pytest
 
 import splitbrain as sb
+from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.report.explanation.model import Explanation
 from splitbrain.report.explanation.narrative.brief import story_lines
 
@@ -88,7 +89,10 @@ def test_fields_and_timers_are_those_of_the_real_nodes():
             assert node.up
             assert fields
             for field, text in (field.split("=") for field in fields):
-                value = getattr(node.process, field)
+                if item := re.fullmatch(r"seen\[(\d+)\]", field):
+                    value = dict(enumerate(node.process.seen)).get(int(item[1]), "absent")
+                else:
+                    value = getattr(node.process, field)
                 if isinstance(value, tuple):
                     assert text in (str([*value]), f"({len(value)} items)")
                 else:
@@ -126,3 +130,56 @@ def test_the_long_form_and_a_stored_explanation_have_the_state():
     assert "n3 now has" in str(found)
     del stored["stalled_state"]  # as release 1.2 wrote it
     assert "now has" not in " ".join(Explanation.from_json(stored).brief_lines())
+
+
+@sb.process
+class Ledger:
+    """Fills a map and a list, in each of which n2 has one other value."""
+
+    me: sb.NodeId
+    rows: sb.Map[str, int] = sb.durable(sb.Map())
+    sums: tuple[int, ...] = sb.durable(())
+
+    def on_start(self, ctx):
+        for number in range(20):
+            is_odd_one = self.me == "n2" and number == 13
+            self.rows = self.rows.set(f"k{number}", -1 if is_odd_one else number)
+        self.sums = tuple(range(100, 120 if self.me == "n1" else 119))
+
+
+def ledgers_agree(state):
+    assert state["n1"].rows == state["n2"].rows, "n1 and n2 differ"
+
+
+def test_named_nodes_show_the_first_part_in_which_a_long_field_differs():
+    check = {"eventually-always": {"that": ledgers_agree, "bound": "100ms"}}
+    run = sb.run({"protocol": Ledger, "nodes": 2, "duration": "1s", "checks": [check]}, seed=1)
+    assert sb.explain(run).stalled_state == (
+        "n1 now has rows[k13]=13; sums[19]=119; no pending timer",
+        "n2 now has rows[k13]=-1; sums[19]=absent; no pending timer",
+    )
+
+
+@sb.process
+class NeverReopens(RaftServer):
+    is_closed: bool = sb.volatile(False)
+
+    def propose_request(self, ctx, request):
+        if self.is_closed:
+            return
+        self.is_closed = True
+        super().propose_request(ctx, request)
+
+
+def test_stall_with_a_cause_begins_its_state_with_the_field_that_the_statement_reads():
+    scenario = {
+        "protocol": NeverReopens,
+        "nodes": 3,
+        "duration": "3s",
+        "traffic": {"clients": 1, "mix": {"put": "100%"}},
+        "checks": [{"progress": {"bound": "1s"}}],
+    }
+    found = sb.explain(sb.run(scenario, seed=1))
+    assert found.departure.is_cause
+    (sentence,) = found.stalled_state
+    assert sentence.startswith(f"{found.departure.node} now has is_closed=True; ")

@@ -7,6 +7,7 @@ that no timer is pending. The fields that changed last say where it stopped.
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from typing import Any
@@ -14,27 +15,26 @@ from typing import Any
 from splitbrain._runtime.text import pluralize, shorten
 from splitbrain.report.explanation.events.facts import canonical, payload, type_name
 from splitbrain.report.explanation.field_values.changes import entries_of, subscript
-from splitbrain.report.explanation.field_values.values import format_payload
+from splitbrain.report.explanation.field_values.values import ABSENT, format_payload
+from splitbrain.report.explanation.parts import Departure
 from splitbrain.report.explanation.step_selection.candidates import Candidates
-from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.sim.trace.replay import UP_AFTER, StateReplay
 from splitbrain.sim.trace.validate import STEPS
 
 _MAX_NODES = 3
 _MAX_FIELDS = 6
+_LINE = 98
 # By the number of nodes, the characters for each, so that they wrap to three lines in all.
-_ROOMS = ((), (240,), (165, 98), (98, 98, 98))
+_ROOMS: tuple[tuple[int, ...], ...] = ((), (240,), (165, _LINE), (_LINE, _LINE, _LINE))
 _SHORT_VALUE = 24
+_DIFFERING_VALUE = 40
 
 
 def describe_stalled_state(
-    candidates: Candidates, initial_states: Mapping[str, Any]
+    candidates: Candidates, initial_states: Mapping[str, Any], departure: Departure | None
 ) -> tuple[str, ...]:
     """Describe the nodes that the check names, or else those that last changed their state."""
     witness = candidates.witness
-    is_bundled = witness.record is not None and witness.record.is_bundled
-    if is_bundled and CheckName.parse(witness.check).id == "converged":
-        return ()  # the verdict quotes both states, and no timer is the user's
     # A program's host runs all of its timers by one of its own, so the trace does not show them.
     servers = candidates.servers - candidates.hidden.keys()
     replay = StateReplay(initial_states)
@@ -47,22 +47,90 @@ def describe_stalled_state(
 
     named = witness.quoted_nodes if witness.is_predicate else witness.nodes + witness.quoted_nodes
     nodes = [node for node in dict.fromkeys(named) if node in servers and replay.is_up(node)]
+    is_pair = len(nodes) == 2  # a check that names more has seldom compared them
     if not nodes:
         nodes = [node for node in changed_at if replay.is_up(node)]
         nodes.sort(key=lambda node: -max(changed_at[node].values()))
     nodes = nodes[:_MAX_NODES]
+    rooms = _ROOMS[len(nodes)]
+    if departure is not None and departure.is_cause and replay.is_up(departure.node):
+        nodes, rooms, is_pair = [departure.node], (_LINE,), False  # the cause says the rest
+
+    # Heartbeats keep changing fields, so the one that blocks a user's statement is seldom the last.
+    read = re.findall(r"self\.(\w+)", departure.statement) if departure else []
+    shown: dict[str, list[str]] = {}
+    for node in nodes:
+        changes = changed_at.get(node, {})
+        latest_first = sorted(changes, key=lambda field: -changes[field])
+        fields = [field for field in read if field in replay.fields(node)] + latest_first
+        shown[node] = [*dict.fromkeys(fields)][:_MAX_FIELDS]
+    contrasts = _contrasts(shown, replay, candidates) if is_pair else {}
 
     sentences = []
     timers = _pending_timers(candidates, nodes)
-    for node, room in zip(nodes, _ROOMS[len(nodes)], strict=True):
+    for node, room in zip(nodes, rooms, strict=True):
         opening = f"{node} now has "
         ending = _describe_timers(timers[node], room // 2, candidates)
-        changes = changed_at.get(node, {})
-        latest_first = sorted(changes, key=lambda field: -changes[field])[:_MAX_FIELDS]
-        values = dict(_narrow(one, replay.fields(node)[one], candidates) for one in latest_first)
-        fields = _describe_fields(values, room - len(opening + ending), candidates)
-        sentences.append(opening + fields + ending)
+        for path, by_node in contrasts.values():
+            part = f"{path}={format_payload(by_node[node], _DIFFERING_VALUE, {})}; "
+            if len(opening + part + ending) <= room:
+                opening += part
+        others = [field for field in shown[node] if field not in contrasts]
+        values = dict(_narrow(one, replay.fields(node)[one], candidates) for one in others)
+        text = _describe_fields(values, room - len(opening + ending), candidates)
+        sentences.append(opening + text + ending)
     return tuple(sentences)
+
+
+def _contrasts(
+    shown: Mapping[str, list[str]], replay: StateReplay, candidates: Candidates
+) -> dict[str, tuple[str, dict[str, Any]]]:
+    """Return, for each long field in which the nodes differ, the result of `_first_difference`.
+
+    Both nodes would otherwise read ``cells=(3 items)``.
+    """
+    contrasts = {}
+    for field in dict.fromkeys(field for fields in shown.values() for field in fields):
+        values = {node: replay.fields(node).get(field, ABSENT) for node in shown}
+        is_named = any(_narrow(field, one, candidates)[0] != field for one in values.values())
+        are_short = all(_fits(one, _SHORT_VALUE) for one in values.values())
+        if _differ(values) and not (is_named or are_short or ABSENT in values.values()):
+            contrasts[field] = _first_difference(field, values, candidates)
+    return contrasts
+
+
+def _first_difference(
+    path: str, values: dict[str, Any], candidates: Candidates
+) -> tuple[str, dict[str, Any]]:
+    """Return the first differing part that is short enough to show, and its value by node."""
+    if ABSENT in values.values() or all(_fits(one, _DIFFERING_VALUE) for one in values.values()):
+        return path, values
+    parts = {node: _parts(path, value, candidates) for node, value in values.items()}
+    for inner in (inner for of_node in parts.values() for inner in of_node):
+        inner_values = {node: parts[node].get(inner, ABSENT) for node in parts}
+        if _differ(inner_values):
+            return _first_difference(inner, inner_values, candidates)
+    return path, values
+
+
+def _differ(values: Mapping[str, Any]) -> bool:
+    first, *others = values.values()
+    return any(other != first for other in others)
+
+
+def _parts(path: str, value: Any, candidates: Candidates) -> dict[str, Any]:
+    """Return the entries, items or fields of a value by their paths."""
+    if (entries := entries_of(value)) is not None:
+        return {subscript(path, key): entry for key, entry in entries.items()}
+    if isinstance(value, list) and path in candidates.witness.sets:
+        return {
+            f"{path}[{format_payload(item, 3 * _SHORT_VALUE, {})}]": "present" for item in value
+        }
+    if isinstance(value, list):
+        return {f"{path}[{index}]": item for index, item in enumerate(value)}
+    if type_name(value):
+        return {f"{path}.{name}": part for name, part in value.items() if name != "$"}
+    return {}
 
 
 def _pending_timers(candidates: Candidates, nodes: Sequence[str]) -> dict[str, list[Any]]:
@@ -128,10 +196,15 @@ def _describe_fields(values: Mapping[str, Any], room: int, candidates: Candidate
     return "".join(parts.values())
 
 
+def _fits(value: Any, width: int) -> bool:
+    text = format_payload(value, width, {})
+    return len(text) <= width and "…" not in text
+
+
 def _summarize(value: Any, candidates: Candidates) -> str:
     """Format a short value whole. Of a longer one, give the size or the class."""
     text = format_payload(value, _SHORT_VALUE, candidates.subject)
-    if len(text) <= _SHORT_VALUE and "…" not in text:
+    if _fits(value, _SHORT_VALUE):
         return text
     items = value if isinstance(value, list) else entries_of(value)
     if items is not None:

@@ -75,6 +75,8 @@ def format_payload(value: Any, width: int, subject: Subject, detail: Detail = "f
             return f"request {numbered} {fit(command, width)}"
         case "Response", {"sequence": number, "outcome": {"kind": kind, "value": result}}:
             return f"response {number} ({kind}, {fit(result, width)})"
+        case _, {"$": "AppendReply", "hint_index": -1, "hint_term": -1} if detail == "flat":
+            value = without_fields(value, [("hint_index", -1), ("hint_term", -1)])  # no hint
         case "TcpControl", {"kind": kind}:
             return f"TCP {kind}"
         case "Output", {"stream": "simulator", "text": text}:

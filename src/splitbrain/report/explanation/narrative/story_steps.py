@@ -133,7 +133,9 @@ def _as_evidence(
                 *([] if is_removal else _removals(step)),
                 *outputs.values(),
             ]
-            if step.witness or len(step.label) <= _SHORT_LABEL:
+            trigger = candidates.facts(step.event).trigger
+            is_inherited = has_feature and trigger not in candidates.feature_types
+            if (step.witness and not is_inherited) or len(step.label) <= _SHORT_LABEL:
                 label = step.label
         if step.kind in STEPS and (witness.liveness or not gist) and not effects.main_changes():
             # Of a step without changes, an effect on the state is one on its timers.
