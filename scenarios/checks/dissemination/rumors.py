@@ -33,6 +33,10 @@ if TYPE_CHECKING:
 
 SOURCE_DOWN = "source-down"
 
+_MAY_LOSE = relaxation(
+    "delivery depends on the source by design", {"checks.delivered-to-all.may_lose": SOURCE_DOWN}
+)
+
 
 def parse_may_lose(value: object) -> str:
     """Parse the condition under which a rumor need not reach all nodes, or raise FieldError."""
@@ -48,6 +52,7 @@ def check_delivery(run: RunResult, p: Parameters) -> Result | dict[str, Result]:
     results: dict[str, Result] = {}
     arrivals = rumor_arrivals(run)
     has_excused_orphan = False
+    lost_with_source = set()
     for rumor, informed in arrivals.items():
         if _died_with_its_holders(run, informed, p["bound_us"], downs, stable_us):
             continue
@@ -69,13 +74,18 @@ def check_delivery(run: RunResult, p: Parameters) -> Result | dict[str, Result]:
         if isinstance(result, Violated):
             result = _with_publication(result, run, rumor)
             if is_orphan and not is_bundled(run.scenario) and not _is_added_by_control(run):
-                result = _with_crashed_source(result, source, informed)
+                result = _with_crashed_source(result, source)
+                if all(node == source for _, node in informed):
+                    lost_with_source.add(rumor)
         results[rumor] = result
     unlearned = unlearned_publications(run, arrivals)
     for publication in unlearned:
         if _had_time_to_spread(run, publication, p["bound_us"]):
             result = _check_unlearned(run, publication, p["bound_us"])
             results.setdefault(_rumor_of(publication), result)
+    # The option excuses every rumor of a crashed source, also one that another site kept to itself.
+    if lost_with_source == {rumor for rumor in results if isinstance(results[rumor], Violated)}:
+        results |= {rumor: with_relaxation(results[rumor], _MAY_LOSE) for rumor in lost_with_source}
     if not results:
         why = "no rumor was published, so there is no delivery to check"
         if has_excused_orphan:
@@ -103,17 +113,9 @@ def _is_added_by_control(run: RunResult) -> bool:
     return fitting is not None and "k" in fitting.defaults
 
 
-def _with_crashed_source(
-    violation: Violated, source: str, informed: Sequence[tuple[int, str]]
-) -> Result:
+def _with_crashed_source(violation: Violated, source: str) -> Result:
     fact = f". Its source {source} crashed"
-    violation = replace(violation, why=violation.why + fact, detail=violation.happened + fact)
-    if any(node != source for _, node in informed):  # it could have passed the rumor on
-        return violation
-    remedy = {"checks.delivered-to-all.may_lose": SOURCE_DOWN}
-    return with_relaxation(
-        violation, relaxation("delivery depends on the source by design", remedy)
-    )
+    return replace(violation, why=violation.why + fact, detail=violation.happened + fact)
 
 
 def _died_with_its_holders(

@@ -191,10 +191,13 @@ class _Totals:
         drawn_keys = {path.partition(".")[0] for path in row.get("drawn", ())}
         self.draws_faults |= not drawn_keys.isdisjoint(("faults", "nemesis"))
 
-    def _fail(self, seed: int, failure: Mapping[str, Any]) -> None:
+    def _fail(self, seed: int, failure: dict[str, Any]) -> None:
         known = self.failures.setdefault(failure["kind"], {"seeds": [], "first": failure})
         if known["seeds"][-1:] != [seed]:  # several checks may fail in the same way
             known["seeds"].append(seed)
+        # Advice to demand less that fits only some seeds could hide the bug that the others show.
+        if "relaxation" not in failure:
+            known["first"].pop("relaxation", None)
 
 
 # -- failures -----------------------------------------------------------------------------------
