@@ -128,7 +128,8 @@ class BrokenRules:
             f"of {pluralize(self._runs, 'run')} that broke a rule of standard Raft, "
             f"{self._harmed_runs:,} also violated a guarantee; in seed {row['seed']}, {guarantee}"
         )
-        return Remark(f"also violated in seed {row['seed']}: {name}", Kind.HARM, sentence=sentence)
+        reason = f"seed {row['seed']} breaks a guarantee of Raft"
+        return Remark(reason, Kind.HARM, name, sentence=sentence)
 
     def _departure(self) -> list[Remark]:
         runs = pluralize(self._runs, "run") if self._runs > 1 else "the run"

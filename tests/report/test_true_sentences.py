@@ -4,14 +4,16 @@ import click
 import pytest
 
 import splitbrain as sb
+from splitbrain.cli.shrink import _brief_report
 from splitbrain.protocols.consensus.raft.server import RaftServer
 from splitbrain.protocols.dissemination.rumor import RumorMongering
-from splitbrain.report.campaign_brief import first_failure_heading
+from splitbrain.report.campaign_brief import findings, first_failure_heading
 from splitbrain.report.explanation.narrative.story import story_of
 from splitbrain.report.run_remarks import remarks_on
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.search.campaign.summary import first_failure_of
 from splitbrain.search.campaign.tally import evidence_fields
+from splitbrain.testing.messages import violation_message
 
 pytestmark = pytest.mark.moderate
 
@@ -118,12 +120,47 @@ def test_may_lose_is_offered_only_if_no_other_site_had_the_rumor(unreached, is_o
     assert ("may_lose" in violation.why) == is_offered
 
 
+def orphaned_rumors(times):
+    """Return a scenario in which n2 learns the rumors that n1 publishes before 1.5s."""
+    return {
+        "protocol": sb.process(SilentAfterRestart),
+        "parameters": {"k": None, "period": "100ms", "mode": "push"},
+        "nodes": 3,
+        "workload": [
+            {"at": at, "node": "n1", "invoke": "Publish", "with": {"rumor": at}} for at in times
+        ],
+        "faults": [
+            {"at": "500ms", "until": "3s", "crash": "n3"},
+            {"at": "1500ms", "until": "3s", "crash": "n2"},
+            {"at": "2s", "until": "3s", "crash": "n1"},
+        ],
+        "checks": [{"delivered-to-all": {"bound": "3s"}}],
+        "duration": "8s",
+    }
+
+
+def test_may_lose_is_not_offered_if_it_would_excuse_another_rumor_of_the_run():
+    assert "may_lose" in str(sb.run(orphaned_rumors(["1800ms"]), seed=1))
+    run = sb.run(orphaned_rumors(["600ms", "1800ms"]), seed=1)
+    assert [violation.relaxation for _, violation in failures(run)] == [None, None]
+
+
+def test_campaign_offers_may_lose_only_if_it_fits_every_failing_seed():
+    scenario = orphaned_rumors(["1800ms"]) | {"draw": {"workload.0.at": ["600ms", "1800ms"]}}
+    is_offered = {seed: "may_lose" in str(sb.run(scenario, seed)) for seed in range(1, 10)}
+    alone = min(seed for seed in is_offered if is_offered[seed])
+    shared = max(seed for seed in is_offered if not is_offered[seed])
+    assert alone < shared
+    assert "may_lose" in str(sb.campaign(scenario, seeds=[alone], workers=1))
+    assert "may_lose" not in str(sb.campaign(scenario, seeds=[alone, shared], workers=1))
+
+
 class NeedsNoFollower(RaftServer):
     def advance_commit_index(self, ctx):
         self.commit_to(ctx, self.last_index)
 
 
-def test_headline_names_the_guarantee_that_broke_after_a_lesser_rule():
+def test_headline_names_the_guarantee_that_broke_after_a_lesser_rule(tmp_path):
     put = {"node": "leader", "invoke": "Put", "with": {"key": "x", "value": 1}}
     scenario = {
         "protocol": NeedsNoFollower,
@@ -139,6 +176,18 @@ def test_headline_names_the_guarantee_that_broke_after_a_lesser_rule():
     assert f"VIOLATED: {guarantee}" in report
     assert f"first sign: {sb.explain(run).happened}" in " ".join(report.split())
     assert "also violated" not in report
+
+    assert violation_message(run).startswith(guarantee)
+    campaign = sb.campaign(scenario, seeds=[1], workers=1)
+    rows = map(click.unstyle, findings(campaign.summary))
+    harm, kind = (row for row in rows if row.startswith("VIOLATED"))
+    assert "seed 1 breaks a guarantee of Raft: leader completeness" in harm
+    assert "committed entries are on a majority" in kind
+
+    shrunk = sb.shrink(run, runs=0, out=tmp_path)
+    assert f"seed 1 violates {guarantee}" in "\n".join(_brief_report(shrunk))
+    # Cut off after the first commit, the run breaks only the lesser rule.
+    assert sb.shrink(run, runs=1).guarantee == ""
 
     failure = first_failure_of({"seed": 1, **evidence_fields(run)}, ["raft"])
     assert first_failure_heading(failure)[0].startswith(f"first failure, in seed 1: {guarantee}")

@@ -15,6 +15,7 @@ from splitbrain._api.errors import ArgumentError, NoFailureError
 from splitbrain._api.failing_runs import RunInputs, find_failure, guarded_imports, select_run
 from splitbrain._api.importable_names import require_importable
 from splitbrain._api.loading import dotted
+from splitbrain._compat.pickles import completes_old_pickles
 from splitbrain._runtime.error_attribution import error_location
 from splitbrain._user_warnings import warn_user
 from splitbrain.protocols.api import ProtocolError
@@ -23,6 +24,7 @@ from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.reading.yaml import yaml_text
+from splitbrain.scenarios.runs.broken_rules import broken_rule_fields, later_guarantee
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.run_directory import check_writable
 from splitbrain.scenarios.runs.supposed_faults import describe_supposition
@@ -57,6 +59,7 @@ _MAX_SEEDS_PER_KIND = 5
 Failing = RunResult | CampaignResult | str | Path | Mapping[str, Any] | Scenario | type
 
 
+@completes_old_pickles()
 @dataclass(frozen=True, slots=True)
 class ShrinkResult:
     """The result of `shrink`: a minimized scenario that fails in the same way.
@@ -76,6 +79,8 @@ class ShrinkResult:
             scenario was run again with a trace.
         original_seed: The seed of the run that was shrunk. ``seed`` differs from it if a smaller
             scenario failed only with another seed.
+        guarantee: If ``kind`` is a lesser rule of Raft, the guarantee that the minimized scenario
+            goes on to break, and how. Otherwise it is empty.
     """
 
     kind: str
@@ -90,6 +95,7 @@ class ShrinkResult:
     test_source: str = ""
     explanation: Explanation | None = None
     original_seed: int | None = None
+    guarantee: str = ""
 
     @property
     def complete(self) -> bool:
@@ -346,6 +352,7 @@ def minimize(
         output = render_minimal(best, kind, None if out is None else folder)
         files = {} if out is None else write_output(output, folder)
     after = asdict(Size.of(last))
+    check = output.explanation.check if output.explanation else ""
     return ShrinkResult(
         kind,
         best.seed,
@@ -359,6 +366,7 @@ def minimize(
         test_source=output.texts[TEST],
         explanation=output.explanation,
         original_seed=case.seed,
+        guarantee=later_guarantee(check, broken_rule_fields(last)),
     )
 
 

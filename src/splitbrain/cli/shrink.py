@@ -311,6 +311,9 @@ def _brief_report(result: ShrinkResult) -> Iterator[str]:
     yield from (*_seed_change(result), "")
     if result.explanation is None:
         yield from (line for text in result.story.split("\n") for line in wrapped(text))
+    elif result.guarantee:
+        yield from wrapped(f"seed {result.seed} violates {result.guarantee}")
+        yield from counterexample_lines("first, it", result.explanation)
     else:
         yield from counterexample_lines(f"seed {result.seed}", result.explanation)
     yield from ("", f"{coloured('violated', 'VIOLATED')}  {one_line(result.kind)}", "")

@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from splitbrain._runtime import shell
+from splitbrain._runtime.remarks import Kind
 from splitbrain._runtime.text import (
     after_repetition,
     is_repetition,
@@ -114,10 +115,15 @@ def findings(
     changes = [word for word in shlex.split(summary["command"])[1:] if word != "--set"]
     variant = f" with {', '.join(changes)}" if changes else ""
     yield from wrapped(f"{summary['scenario']}{variant}: {pluralize(done, 'seed')}")
+    remarks = remarks_of(summary, scenario, explained)
     if failures := summary["failures"]:
         main_failure = most_frequent(failures, explained)
         if main_failure["kind"] != explained:
             yield from ("", *_story(main_failure), "")
+        # A kind is named for the first rule that broke, but a broken guarantee matters more.
+        for harm in [one for one in remarks.shown if one.kind is Kind.HARM and one.subject]:
+            remarks.shown.remove(harm)
+            yield from _failure_row("VIOLATED", remarks.text(harm))
         yield from _failure_kinds(failures)
     else:
         yield from _verdict(summary)
@@ -125,7 +131,6 @@ def findings(
             yield from wrapped(_activity(summary), "  ")
         yield from _inconclusive_seeds(summary)
     yield from _warnings(summary)
-    remarks = remarks_of(summary, scenario, explained)
     yield from limit_lines(_limits(summary, remarks))
     yield from notes
     if failures:
@@ -322,9 +327,13 @@ def _failure_kinds(failures: Sequence[Summary]) -> Iterator[str]:
     for failure in failures:
         label = "ERROR" if "traceback" in failure else "VIOLATED"
         text = f"{format_seeds(failure, _MAX_SEEDS)}: {failure['kind']}"
-        first, *rest = wrapped(text, " " * _LABEL_WIDTH, "")
-        rows.append([coloured("violated", label) + first[len(label) :], *rest])
+        rows.append(_failure_row(label, text))
     yield from first_few(rows, _MAX_ROWS, "kinds of failure")
+
+
+def _failure_row(label: str, text: str) -> list[str]:
+    first, *rest = wrapped(text, " " * _LABEL_WIDTH, "")
+    return [coloured("violated", label) + first[len(label) :], *rest]
 
 
 def _inconclusive_seeds(summary: Summary) -> Iterator[str]:

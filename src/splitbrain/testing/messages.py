@@ -13,7 +13,11 @@ from splitbrain.report.explanation.narrative.brief import wrapped
 from splitbrain.report.sanitize import one_line, printable
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.reading.environments import describe_environment
-from splitbrain.scenarios.runs.broken_rules import broken_rule_remarks
+from splitbrain.scenarios.runs.broken_rules import (
+    broken_rule_fields,
+    broken_rule_remarks,
+    later_guarantee,
+)
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.unchecked_logs import unchecked_log_notes
 from splitbrain.search.campaign.caveat_fields import caveat_fields
@@ -63,8 +67,14 @@ def explained_violation(run: RunResult) -> str:
     headline = violation.why if violation.relaxation is None else violation.message
     if isinstance(explanation, Explanation) and explanation.happened not in headline:
         headline = explanation.happened
-    headline = _without_kind(headline, violation)
-    return f"{one_line(f'{kind}: {headline}')}\n\n{_text_of_run(run, explanation)}"
+    headline = one_line(f"{kind}: {_without_kind(headline, violation)}")
+    check = next(name for name, result in run.checks if result is violation)
+    headline = _after_guarantee(later_guarantee(check, broken_rule_fields(run)), headline)
+    return f"{headline}\n\n{_text_of_run(run, explanation)}"
+
+
+def _after_guarantee(guarantee: str, headline: str) -> str:
+    return f"{one_line(guarantee)}\nfirst sign: {headline}" if guarantee else headline
 
 
 def _text_of_run(run: RunResult, explanation: Explanation | str) -> str:
@@ -74,9 +84,10 @@ def _text_of_run(run: RunResult, explanation: Explanation | str) -> str:
     return f"{text}\n{describe_environment(environment)}" if environment else text
 
 
-def explained_failure(kind: str, which: str, explanation: Explanation) -> str:
+def explained_failure(kind: str, which: str, explanation: Explanation, guarantee: str = "") -> str:
     """Return a headline and the explanation of a failure that a campaign or `shrink` found."""
-    return f"{one_line(kind)} ({which})\n\n{explanation_text(explanation)}"
+    headline = _after_guarantee(guarantee, f"{one_line(kind)} ({which})")
+    return f"{headline}\n\n{explanation_text(explanation)}"
 
 
 def explanation_text(explanation: Explanation | str) -> str:

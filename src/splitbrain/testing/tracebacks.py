@@ -17,6 +17,7 @@ from splitbrain._runtime.error_attribution import RunError, is_user_code
 from splitbrain._runtime.manual import note_manual_paths
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.reading.errors import ScenarioError
+from splitbrain.scenarios.runs.broken_rules import later_guarantee
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.testing.messages import explained_failure, explained_violation, violation_message
 from splitbrain.testing.repeat_commands import RepeatNote
@@ -119,19 +120,22 @@ def _explain_search(error: BaseException, frame: FrameType) -> bool:
     from splitbrain.report.campaign import MAX_EXPLAINED_KINDS
 
     shrunk = {}
-    campaigns = {}
+    campaigns: dict[str, list[str]] = {}
     for name, value in frame.f_locals.items():
         if not name.isidentifier():  # pytest's temporary copy of a variable
             continue
         if issubclass(type(value), ShrinkResult) and value.explanation:
-            shrunk[name] = [explained_failure(value.kind, "after shrinking", value.explanation)]
-        elif issubclass(type(value), CampaignResult) and (explanations := value.explanations):
-            campaigns[name] = [
-                explained_failure(
-                    kind, _share_of_seeds(value.failures[kind], len(value.rows)), explanation
-                )
-                for kind, explanation in [*explanations.items()][:MAX_EXPLAINED_KINDS]
+            shrunk[name] = [
+                explained_failure(value.kind, "after shrinking", value.explanation, value.guarantee)
             ]
+        elif issubclass(type(value), CampaignResult) and (explanations := value.explanations):
+            campaigns[name] = []
+            for kind, explanation in [*explanations.items()][:MAX_EXPLAINED_KINDS]:
+                seeds = value.failures[kind]
+                row = next(row for row in value.rows if row["seed"] == seeds[0])
+                guarantee = later_guarantee(explanation.check, row)
+                share = _share_of_seeds(seeds, len(value.rows))
+                campaigns[name].append(explained_failure(kind, share, explanation, guarantee))
     texts_by_name = shrunk if len(shrunk) == 1 else campaigns
     if len(texts_by_name) != 1:
         return False
