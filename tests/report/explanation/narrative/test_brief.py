@@ -145,3 +145,37 @@ def test_a_removal_is_a_kind_of_step_only_in_a_field_that_the_check_reads():
 
     assert kind(["k1"], ("held",)) != kind([], ("held",))
     assert kind(["k1"], ("term",)) == kind([], ("term",))
+
+
+@sb.message
+class Promise:
+    proposed_ballot: tuple[int, str]
+    accepted_ballot: tuple[int, str]
+
+
+@sb.process
+class Forwards:
+    me: sb.NodeId
+    has_promise: bool = sb.volatile(False)
+
+    def on_start(self, ctx):
+        if self.me == "n1":
+            ctx.send("n2", Promise((2, "n1"), (1, "n3")))
+
+    @sb.on(Promise)
+    def receive_promise(self, ctx, src, promise):
+        if self.me == "n2":
+            ctx.send("n3", promise)
+        else:
+            self.has_promise = True
+
+
+def has_no_promise(state):
+    return not state["n3"].has_promise
+
+
+def test_a_message_that_leads_to_the_violation_keeps_its_ballots():
+    checks = [{"always": {"that": has_no_promise}}]
+    run = sb.run({"protocol": Forwards, "nodes": 3}, duration="1s", checks=checks)
+    story = "\n".join(explain(run).brief_lines())
+    assert "n2 receives Promise(proposed_ballot=[2, n1], accepted_ballot=[1, n3])" in story

@@ -29,6 +29,7 @@ from splitbrain.sim.trace.validate import STEPS, WIRE
 
 _MAX_EFFECTS = 2
 _SHORT_LABEL = 48  # a message of this length is worth its fields in any step
+_LINK_LABEL = 64  # and one of this length in the chain, which may turn on a ballot in it
 _SHORT_EFFECT = 72  # an effect of this length leaves room for another one
 
 
@@ -135,7 +136,9 @@ def _as_evidence(
             ]
             trigger = candidates.facts(step.event).trigger
             is_inherited = has_feature and trigger not in candidates.feature_types
-            if (step.witness and not is_inherited) or len(step.label) <= _SHORT_LABEL:
+            is_received_link = step.kind == "message" and step.event in links and not is_inherited
+            room = _LINK_LABEL if is_received_link else _SHORT_LABEL
+            if (step.witness and not is_inherited) or len(step.label) <= room:
                 label = step.label
         if step.kind in STEPS and (witness.liveness or not gist) and not effects.main_changes():
             # Of a step without changes, an effect on the state is one on its timers.
