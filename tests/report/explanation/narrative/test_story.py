@@ -83,7 +83,7 @@ def test_stories_of_generated_failures_agree_with_their_traces():
         assert rows[-1][1:4] == (found.time_us, "x", f"{found.check} is violated")
         # The reruns have tried every fault, so the story has exactly those that are needed.
         assert len(found.faults) + found.needless_faults == len(run.plan.faults)
-        faults = [row for row in rows if row.mark == "!" and "needless" not in row.text]
+        faults = [row for row in rows if row.mark == "!" and "nonessential" not in row.text]
         assert len(faults) == len(found.faults)
     assert checked >= 4 * len(failed)
 
