@@ -21,6 +21,7 @@ from splitbrain.report.explanation.parts import (
     Step,
     WitnessOperation,
     remarks_on,
+    statistics_of,
 )
 from splitbrain.report.number_format import NOTHING, format_timestamp
 from splitbrain.report.sanitize import one_line
@@ -86,6 +87,7 @@ class Explanation(ExplanationParts, frozen=True, kw_only=True):
         yield from _sentences(f"Violated at {format_timestamp(self.time_us)}: {self.happened}")
         yield from _sentences(*(f"Fault: {fault}" for fault in self.faults))
         folder = _common_folder(self.steps)
+        statistics = [[format_timestamp(one.from_us), one.text] for one in statistics_of(self)]
         sections = (  # each has a title, rows, and the indexes of its right-aligned columns
             ("operations", _operation_rows(self.operations), (0, 1)),
             (
@@ -94,6 +96,7 @@ class Explanation(ExplanationParts, frozen=True, kw_only=True):
                 (1,),
             ),
             ("state at the violation", [[*pair] for pair in self.state], ()),
+            ("meanwhile", statistics, (0,)),
             ("stack", [[str(frame), frame.function] for frame in self.frames], ()),
         )
         for title, rows, right_aligned in sections:

@@ -222,6 +222,16 @@ def has_proven_cause(explanation: ExplanationParts) -> bool:
     return explanation.departure is not None and explanation.departure.is_cause
 
 
+def statistics_of(explanation: ExplanationParts) -> list[Entry]:
+    """Return the entries of the timeline that cannot explain a safety failure."""
+    if explanation.is_missed_deadline:
+        return []
+    kinds = ["convergence", "doubt"]
+    if explanation.operations:  # the transactions that conflict have rows of their own
+        kinds.append("transaction")
+    return [entry for entry in explanation.timeline if entry.kind in kinds]
+
+
 def remarks_on(step: Step, explanation: ExplanationParts) -> list[str]:
     """Return the lines of the explanation's departure if it is this step, and otherwise none."""
     departure = explanation.departure

@@ -4,6 +4,7 @@ import inspect
 import random
 import re
 
+import msgspec
 import pytest
 
 import splitbrain as sb
@@ -144,6 +145,8 @@ def test_only_a_missed_deadline_has_statistics_on_delays(kind):
     for is_late in (True, False):
         _, lines = story(timeline=timeline, is_missed_deadline=is_late)
         assert ("it takes 1ms" in lines[0]) == is_late
+    found = Explanation(check="c", kind="c", property="p", happened="h", time_us=9000)
+    assert "it takes 1ms" in str(msgspec.structs.replace(found, timeline=timeline))
 
 
 def test_a_campaign_prints_a_long_reason_once_and_whole():

@@ -17,12 +17,12 @@ from splitbrain.report.explanation.parts import (
     Step,
     WitnessOperation,
     has_proven_cause,
+    statistics_of,
 )
 from splitbrain.report.run_timeline.model import MARKS, Entry
 from splitbrain.sim.trace.validate import STEPS
 
 _REQUEST_WIDTH = 60
-_ABOUT_DELAYS = ("convergence", "doubt")
 
 
 class Row(NamedTuple):
@@ -40,7 +40,9 @@ class Row(NamedTuple):
 
 def story_of(explanation: ExplanationParts) -> list[Row]:
     """Return the rows of the story, of which the last is the violation."""
-    entries = [entry for entry in explanation.timeline if _is_shown(entry, explanation)]
+    statistics = statistics_of(explanation)
+    entries = [entry for entry in explanation.timeline if entry.kind != "violation"]
+    entries = [entry for entry in entries if entry not in statistics]
     steps = [step for step in explanation.steps if not step.is_aside]
     if has_proven_cause(explanation):
         steps = [step for step in steps if not _is_echo(step, entries, explanation)]
@@ -73,17 +75,6 @@ def story_of(explanation: ExplanationParts) -> list[Row]:
     endings = (entry.text for entry in explanation.timeline if entry.kind == "violation")
     ending = next(endings, f"{explanation.check} is violated")
     return [*rows, Row(explanation.time_us, explanation.time_us, MARKS["violation"], ending)]
-
-
-def _is_shown(entry: Entry, explanation: ExplanationParts) -> bool:
-    """Leave out the violation, which is added last, and statistics that cannot explain it."""
-    if entry.kind == "violation":
-        return False
-    if explanation.is_missed_deadline:
-        return True
-    if entry.kind == "transaction" and explanation.operations:
-        return False  # those that conflict have rows of their own
-    return entry.kind not in _ABOUT_DELAYS
 
 
 def _tells(entry: Entry, step: Step) -> bool:
