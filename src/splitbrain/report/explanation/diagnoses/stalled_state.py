@@ -47,7 +47,8 @@ def describe_stalled_state(
 
     named = witness.quoted_nodes if witness.is_predicate else witness.nodes + witness.quoted_nodes
     nodes = [node for node in dict.fromkeys(named) if node in servers and replay.is_up(node)]
-    is_pair = len(nodes) == 2  # a check that names more has seldom compared them
+    # A check that names more nodes, or that waits for an operation, has seldom compared them.
+    is_pair = len(nodes) == 2 and not candidates.is_unanswered
     if not nodes:
         nodes = [node for node in changed_at if replay.is_up(node)]
         nodes.sort(key=lambda node: -max(changed_at[node].values()))
