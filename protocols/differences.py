@@ -21,11 +21,18 @@ _WIDTH = 60  # of a value
 _CONTEXT = 20  # the characters of a long value that are kept before the first that differs
 
 
-class Presence(Enum):
-    """Stands for the value of a part that one state lacks, or of a set's element."""
+class _Word:
+    """Stands for a part that a state lacks, or for a set's element. It equals no real value."""
 
-    ABSENT = "absent"
-    PRESENT = "present"
+    def __init__(self, word: str) -> None:
+        self._word = word
+
+    def __repr__(self) -> str:
+        return self._word
+
+
+_ABSENT = _Word("absent")
+_PRESENT = _Word("present")
 
 
 def describe_difference(path: str, node: str, value: Any, other_node: str, other: Any) -> str:
@@ -38,7 +45,7 @@ def describe_difference(path: str, node: str, value: Any, other_node: str, other
         if type(value) is not type(other) or parts is None or other_parts is None:
             break
         pairs = {
-            key: (parts.get(key, Presence.ABSENT), other_parts.get(key, Presence.ABSENT))
+            key: (parts.get(key, _ABSENT), other_parts.get(key, _ABSENT))
             for key in parts | other_parts
         }
         differing = [key for key, (one, two) in pairs.items() if one is not two and one != two]
@@ -73,7 +80,7 @@ def _parts(value: Any) -> dict[Any, Any] | None:
     if isinstance(value, Mapping):
         return dict(value)
     if isinstance(value, frozenset | set):
-        return dict.fromkeys(sorted(value, key=_format), Presence.PRESENT)
+        return dict.fromkeys(sorted(value, key=_format), _PRESENT)
     if isinstance(value, Log):
         return dict(enumerate(value, value.first))
     return dict(enumerate(value)) if isinstance(value, tuple | list) else None
@@ -82,7 +89,7 @@ def _parts(value: Any) -> dict[Any, Any] | None:
 def _format(value: Any) -> str:
     """Format a value like ``repr``, but independently of the hash seed."""
     if isinstance(value, Enum):
-        return value.value if isinstance(value, Presence) else value.name
+        return value.name
     parts = _parts(value)
     if parts is None or (isinstance(value, Log) and not parts):
         return repr(value)
