@@ -31,7 +31,7 @@ class _Word:
         return self._word
 
 
-_ABSENT = _Word("absent")
+ABSENT = _Word("absent")
 _PRESENT = _Word("present")
 
 
@@ -45,7 +45,7 @@ def describe_difference(path: str, node: str, value: Any, other_node: str, other
         if type(value) is not type(other) or parts is None or other_parts is None:
             break
         pairs = {
-            key: (parts.get(key, _ABSENT), other_parts.get(key, _ABSENT))
+            key: (parts.get(key, ABSENT), other_parts.get(key, ABSENT))
             for key in parts | other_parts
         }
         differing = [key for key, (one, two) in pairs.items() if one is not two and one != two]

@@ -7,7 +7,7 @@ them.
 
 from __future__ import annotations
 
-from splitbrain.protocols.differences import Presence, describe_difference
+from splitbrain.protocols.differences import ABSENT, describe_difference
 from splitbrain.sim.check.replicated_log import premises as on
 from splitbrain.sim.check.replicated_log.quorums import is_quorum
 from splitbrain.sim.check.replicated_log.state import RuleTable, State, Step
@@ -103,7 +103,7 @@ def _check_new_match_indexes(s: Step) -> str | None:
                 "has not stored that entry, or has removed an entry that it had acknowledged"
             )
             if term := now.term_at(index):
-                theirs = follower.term_at(index) or Presence.ABSENT
+                theirs = follower.term_at(index) or ABSENT
                 where = describe_difference(f"log[{index}].term", s.node.id, term, peer, theirs)
                 problem += f"; {where}"
     return problem

@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from splitbrain.protocols.differences import Presence, describe_difference
+from splitbrain.protocols.differences import ABSENT, describe_difference
 from splitbrain.sim.check.replicated_log import premises as on
 from splitbrain.sim.check.replicated_log.acknowledgement_rules import ENTRIES_ARE_DURABLE
 from splitbrain.sim.check.replicated_log.machines import EQUAL_STATES, Applied, MachineRecord
@@ -372,7 +372,7 @@ def _check_snapshot_configuration(s: Step, snapshot: Any) -> str | None:
     index, configuration = snapshot.last_index, snapshot.configuration
     subject = f"has a snapshot up to {index} with a wrong configuration"
     if not covered or covered[-1] != configuration:
-        logged = covered[-1] if covered else Presence.ABSENT
+        logged = covered[-1] if covered else ABSENT
         where = describe_difference(
             "configuration", "the snapshot", configuration, "that index of its log", logged
         )

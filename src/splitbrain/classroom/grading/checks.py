@@ -16,7 +16,7 @@ from splitbrain._runtime.text import pluralize
 from splitbrain.protocols.api import MS, SECOND, Log, Map
 from splitbrain.protocols.client import ok
 from splitbrain.protocols.contract import kind_of
-from splitbrain.protocols.differences import Presence, describe_difference
+from splitbrain.protocols.differences import ABSENT, describe_difference
 from splitbrain.report.explanation.parts import MAX_STEPS
 from splitbrain.report.number_format import format_timestamp
 from splitbrain.scenarios.checks.inputs.checker_inputs import down_times, stable_from
@@ -519,8 +519,8 @@ def match_index_is_replicated(state: ClusterState) -> bool | str:
             if not (index and isinstance(own, int) and isinstance(term, int)) or own > term:
                 continue
             # By log matching, equal terms at an index imply equal logs up to it.
-            ours = _term_at(leader, index) or Presence.ABSENT
-            theirs = _term_at(follower, index) or Presence.ABSENT
+            ours = _term_at(leader, index) or ABSENT
+            theirs = _term_at(follower, index) or ABSENT
             if ours != theirs:
                 where = describe_difference(f"log[{index}].term", node, ours, peer, theirs)
                 return (
