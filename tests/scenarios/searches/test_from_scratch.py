@@ -200,7 +200,6 @@ def test_class_that_assumes_no_crash_gets_none():
     ("cls", "rule"),
     [
         (own.FirstNodeStore, "recovers"),
-        (own.BestEffort, "eventual-delivery"),
         (own.Unforgiving, "eventual-strong-accuracy"),
     ],
 )
@@ -214,6 +213,17 @@ def test_failure_offers_one_override_that_passes_and_keeps_the_faults(cls, rule)
     assert len(lasting) == sum(fault.until_us is None for fault in relaxed.scenario.faults)
     if "checks" not in offered_override(failed):  # other deadlines move the generated faults
         assert relaxed.scenario.faults == failed.scenario.faults
+
+
+@pytest.mark.slow
+def test_best_effort_gossip_passes_with_may_lose_which_is_not_offered_if_others_had_the_rumor():
+    failed = first_violation(sb.load(own.BestEffort), range(1, 15))
+    assert failed.verdict.rule == "eventual-delivery"
+    assert "may_lose" not in str(failed)
+    override = {"checks.delivered-to-all.may_lose": "source-down"}
+    relaxed = sb.run(own.BestEffort, failed.seed, trace=False, **override)
+    assert relaxed.passed
+    assert relaxed.scenario.faults == failed.scenario.faults
 
 
 @pytest.mark.slow
