@@ -45,7 +45,7 @@ def describe_stalled_state(
             if event["kind"] in STEPS and change != event["t"]:  # not merely a timestamp
                 changed_at.setdefault(event["node"], {})[field] = event["id"]
 
-    named = witness.quoted_nodes if witness.is_predicate else witness.nodes + witness.quoted_nodes
+    named = witness.quoted_nodes if witness.is_predicate else witness.nodes
     nodes = [node for node in dict.fromkeys(named) if node in servers and replay.is_up(node)]
     # A check that names more nodes, or that waits for an operation, has seldom compared them.
     is_pair = len(nodes) == 2 and not candidates.is_unanswered
@@ -191,15 +191,19 @@ def _describe_fields(values: Mapping[str, Any], room: int, candidates: Candidate
     }
     for field in sorted(wholes, key=lambda field: len(wholes[field])):
         growth = len(wholes[field]) - len(parts[field])
-        if growth <= room and "…" not in wholes[field]:
+        if growth <= room and _is_uncut(values[field], 3 * _SHORT_VALUE):
             parts[field] = wholes[field]
             room -= growth
     return "".join(parts.values())
 
 
 def _fits(value: Any, width: int) -> bool:
-    text = format_payload(value, width, {})
-    return len(text) <= width and "…" not in text
+    return len(format_payload(value, width, {})) <= width and _is_uncut(value, width)
+
+
+def _is_uncut(value: Any, width: int) -> bool:
+    """Return whether more room would show no more of a value."""
+    return format_payload(value, width, {}) == format_payload(value, 10 * width, {})
 
 
 def _summarize(value: Any, candidates: Candidates) -> str:

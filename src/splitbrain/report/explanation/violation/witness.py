@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Container, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any
 
@@ -65,7 +65,7 @@ class Witness:
         happened: What happened instead.
         time_us: When the violation became certain.
         nodes: The nodes involved.
-        quoted_nodes: The nodes that ``happened`` names.
+        quoted_nodes: The nodes that the message of a user's predicate names.
         events: The trace events that conflict, the most important last.
         operations: The client operations that conflict.
         fields: The state fields whose values are wrong.
@@ -153,8 +153,7 @@ def witness_of(run: RunResult, kind: str, violation: Violated, events: LazyEvent
         nodes = _distinct([*counterexample.nodes, *holders])
         values = witness.values or _quoted_values(witness.happened, run.cluster)
         witness = replace(witness, nodes=nodes, fields=fields, values=values, is_predicate=True)
-    words = re.findall(r"[\w-]+", _PAIR.sub("", witness.happened))
-    witness = replace(witness, quoted_nodes=_distinct(word for word in words if word in processes))
+        witness = replace(witness, quoted_nodes=_quoted_nodes(witness.happened, processes))
     return _with_last_change(witness, events)
 
 
@@ -288,6 +287,12 @@ def _notes_on_ids(keys: Sequence[Any], names: TransactionNames) -> list[str]:
         for tx, name in names.by_id.items()
         if name != str(tx) and to_trace_form(tx) in keys
     ]
+
+
+def _quoted_nodes(message: str, nodes: Container[str]) -> tuple[str, ...]:
+    """Return the nodes that an invariant's message names, but not as a part of an id."""
+    words = re.findall(r"[\w-]+", _PAIR.sub("", message))
+    return _distinct(word for word in words if word in nodes)
 
 
 def _quoted_values(message: str, cluster: Cluster) -> tuple[Any, ...]:
