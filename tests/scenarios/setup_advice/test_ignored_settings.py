@@ -35,6 +35,27 @@ def test_a_run_names_what_would_act_and_still_passes(keys, words):
     assert result.passed
 
 
+def fails_at_once(state):
+    return False
+
+
+def all_are_up(state):
+    return len(state.processes) == 2
+
+
+@pytest.mark.parametrize(("invariant", "faults_left"), [(fails_at_once, 0), (all_are_up, 1)])
+def test_a_minimal_scenario_gets_no_line_about_its_assumptions(invariant, faults_left):
+    keys = {
+        "assumptions": {"crashes": "recover"},
+        "time_scale": "100ms",
+        "faults": [{"at": "2s", "for": "1s", "crash": "n2", "optional": True}],
+        "checks": [{"always": {"that": invariant}}],
+    }
+    minimal = sb.load(sb.shrink(sb.run({**COMMIT, **keys})).raw)
+    assert len(minimal.faults) == faults_left
+    assert sb.run(minimal, trace=False).setup_warnings == ()
+
+
 def test_a_wipe_that_a_restart_reads_gets_no_line():
     result = sb.run({**COMMIT, "faults": [WIPE, {"at": "3s", "restart": "n2"}]}, trace=False)
     assert result.setup_warnings == ()

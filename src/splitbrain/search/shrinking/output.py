@@ -79,6 +79,7 @@ def minimal_raw(case: Case, kind: str, story: str) -> dict[str, Any]:
     body = {key: value for key, value in case.raw.items() if key not in ("name", "title", "text")}
     if not body.get("faults"):
         body.pop("faults", None)
+        body.pop("assumptions", None)  # they limit no fault, and a run would warn about them
     return {**head, "text": textwrap.fill(story, 92) + "\n", **body}
 
 
