@@ -416,7 +416,9 @@ def _describe_faults(candidates: Candidates, chosen: list[int]) -> tuple[list[st
         if fault["fault"] in trials.needless:
             continue
         if fault["fault"] in trials.needed or fault in behind_steps:
-            described.append(faults.describe(fault))
+            # A repetition is covered by its needed entry, which says how often it fires.
+            if not (trials.is_complete and fault["fault"] in trials.repetitions):
+                described.append(faults.describe(fault))
             blamed.add(fault["fault"])
         elif faults.end_of(fault) in step_times_us:
             continue  # a step in which a node resumes or restarts shows its fault, without blame

@@ -125,6 +125,36 @@ def test_triggered_fault_counts_once_however_often_it_repeats():
     assert explain(run).notes == ("This seed also fails with only 2 of its 3 faults",)
 
 
+def test_needed_triggered_fault_is_listed_once_and_its_count_is_explained():
+    again = {"at": "1s", "after": {"observes": "Ticked", "node": "n1"}, "repeat": 2}
+    found = explain(boots(crash("n1", 1) | again, crash("n2", 1)))
+    (listed,) = found.faults
+    assert "2 times" in listed
+    note = "This seed also fails with only 1 of its 2 faults (one that repeats counts once)"
+    assert found.notes == (note,)
+
+
+@sb.process
+class Idle:
+    is_fresh: bool = sb.volatile(False)
+    has_booted: bool = sb.durable(False)
+
+    def on_start(self, ctx):
+        self.is_fresh = not self.has_booted
+        self.has_booted = True
+
+
+def n1_is_fresh(state):
+    return state["n1"] is None or state["n1"].is_fresh or "n1 has restarted"
+
+
+def test_restart_of_several_nodes_has_one_row():
+    scenario = {"protocol": Idle, "nodes": 3, "duration": "3s"}
+    checks = [{"always": {"that": n1_is_fresh}}]
+    found = explain(sb.run(scenario, seed=1, checks=checks, faults=[crash(["n1", "n2"], 1)]))
+    assert [row.text for row in story_of(found) if "restart" in row.text] == ["n1, n2 restart"]
+
+
 def test_failure_without_any_fault_lists_none():
     found = explain(boots(crash("n1", 1), crash("n2", 2), check={"finally": {"that": never}}))
     assert found.faults == ()

@@ -53,6 +53,7 @@ def story_of(explanation: ExplanationParts) -> list[Row]:
         if len(same) == 1:
             merged.setdefault(same[0], step)
     steps = [_without_crash(step, merged) for step in steps if step not in merged.values()]
+    steps = [step for step in steps if not _is_bare_joint_restart(step, entries, explanation)]
 
     faults = []
     outcomes = []
@@ -84,6 +85,19 @@ def _tells(entry: Entry, step: Step) -> bool:
     if (entry.kind, step.kind) == ("fault", "crash"):
         return step.nodes[0] in entry.nodes
     return (entry.kind, step.kind) == ("repair", "start") and entry.nodes == step.nodes
+
+
+def _is_bare_joint_restart(
+    step: Step, entries: Iterable[Entry], explanation: ExplanationParts
+) -> bool:
+    """Return whether a step adds nothing to an entry in which several nodes restart."""
+    if step.kind != "start" or _gist(step) or _is_departure(step, explanation):
+        return False
+    repairs = (entry for entry in entries if entry.kind == "repair" and len(entry.nodes) > 1)
+    return any(
+        entry.from_us == entry.to_us == step.time_us and step.nodes[0] in entry.nodes
+        for entry in repairs
+    )
 
 
 def _without_crash(step: Step, entries: Iterable[Entry]) -> Step:

@@ -42,6 +42,9 @@ class FaultTrials:
             return f"This seed also fails without {faults}"
         if needless:
             fewer = "; `shrink` may need fewer" if needed > _FEW_FAULTS else ""
-            return f"This seed also fails with only {needed:,} of its {total:,} faults{fewer}"
+            share = f"{needed:,} of its {total:,} faults"
+            if self.repetitions - self.needless:  # the story may have a row for each repetition
+                share += " (one that repeats counts once)"
+            return f"This seed also fails with only {share}{fewer}"
         faults = "its fault" if total == 1 else f"any one of its {total:,} faults"
         return f"Without {faults}, this seed does not fail this way"
