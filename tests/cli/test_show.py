@@ -44,6 +44,11 @@ def test_show_prints_the_assumptions_for_the_given_parameters(
     assert f"assumes: {expected}\n" in splitbrain("show", *arguments).stdout
 
 
+def test_show_says_that_a_bound_is_off(splitbrain: Splitbrain) -> None:
+    shown = splitbrain("show", "rumor-push", "--set", "checks=[{recovers: {bound: off}}]").stdout
+    assert "recovers (bound off)" in shown
+
+
 def test_json_has_the_assumptions(splitbrain: Splitbrain) -> None:
     found = json.loads(splitbrain("show", "bully-leader-returns", "--json").stdout)
     assert found["protocol"]["assumptions"] == {

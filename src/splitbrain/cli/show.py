@@ -181,14 +181,18 @@ def _faults(scenario: Scenario) -> Iterator[str]:
 
 
 def _checks(scenario: Scenario) -> Iterator[str]:
+    from splitbrain.scenarios.checks.recovery.recovers import OFF
     from splitbrain.scenarios.checks.registry import CHECKS
     from splitbrain.sim.units import format_duration
+
+    def format_time(time_us: int) -> str:
+        return "off" if time_us == OFF else format_duration(time_us)
 
     yield "checks" if scenario.checks else "no checks: every run is inconclusive"
     rows = []
     for check in scenario.checks:
         parameters = [
-            f"{key.removesuffix('_us')} {format_duration(v) if key.endswith('_us') else v}"
+            f"{key.removesuffix('_us')} {format_time(v) if key.endswith('_us') else v}"
             for key, v in check.parameters.items()
             if v not in (None, "")
         ]
