@@ -12,7 +12,7 @@ from splitbrain.protocols.values import Map, NodeId
 from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.process.parameter_types import check_nodes, read_named
 from splitbrain.scenarios.traffic.argument_syntax import is_record, parse_argument, record_fields
-from splitbrain.scenarios.traffic.membership_roles import resolve_roles, roles_in
+from splitbrain.scenarios.traffic.membership_roles import first_not_removed, resolve_roles, roles_in
 from splitbrain.scenarios.traffic.spec import COMMANDS, WorkItem
 from splitbrain.sim.cluster import Cluster, OperationRecord
 from splitbrain.sim.cluster.roles import nodes_with_role
@@ -292,7 +292,10 @@ def schedule(cluster: Cluster, workload: Sequence[WorkItem], kinds: Kinds) -> No
             node = cluster.streams["workload"].choice(nodes)
         changes = item.arguments.get("changes")
         roles = roles_in(changes, kinds.roles, cluster.nodes) if changes else []
-        holders = {role: _node_with_role(cluster, nodes, role) for role in roles}
+        holders = {
+            role: first_not_removed(nodes_with_role(cluster, nodes, role), cluster.history)
+            for role in roles
+        }
         request, failure = resolve_roles(call_of(item, operation, number), holders)
         if failure is None:
             cluster.invoke(node, request)

@@ -24,7 +24,7 @@ from splitbrain.protocols.client import Outcome, fail
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.fault_targets import target_rules
-from splitbrain.scenarios.traffic.membership_roles import resolve_roles, roles_in
+from splitbrain.scenarios.traffic.membership_roles import first_not_removed, resolve_roles, roles_in
 from splitbrain.scenarios.traffic.schedule import schedule as add_clients
 from splitbrain.scenarios.traffic.spec import WorkItem
 from splitbrain.scenarios.traffic.workload import call_of, nodes_handling, operation_class
@@ -179,14 +179,17 @@ class ClusterExecution:
     async def _call(self, item: WorkItem, call: object) -> None:
         node = item.node
         if node is None and item.role is not None:
-            node = await self._node_with_role(item.role)
+            node = next(iter(await self._nodes_with_role(item.role)), None)
         nodes = nodes_handling(self.scenario.kinds, type(call))
         if item.is_at_first_running:
             states = self.conditions.of
             node = next((one for one in nodes if states[one].up and not states[one].still), None)
         node = node or self.streams["workload"].choice(nodes)
         roles = roles_in(item.arguments.get("changes"), self.scenario.kinds.roles, nodes)
-        holders = {role: await self._node_with_role(role) for role in roles}
+        holders = {
+            role: first_not_removed(await self._nodes_with_role(role), self.history)
+            for role in roles
+        }
         call, failure = resolve_roles(call, holders)
         if failure is None:
             self.invoke(node, call)
@@ -194,8 +197,8 @@ class ClusterExecution:
             self.history.append(OperationRecord(len(self.history), node, call, self.now))
             self._complete(self.history[-1], failure)
 
-    async def _node_with_role(self, role: str) -> NodeId | None:
-        return next(iter(await self.lookout.resolve((Target("role", role),))), None)
+    async def _nodes_with_role(self, role: str) -> list[NodeId]:
+        return await self.lookout.resolve((Target("role", role),))
 
     async def _wait_until_end(self, progress: Progress | None) -> None:
         """Wait until the scenario's duration has elapsed, raising any background failure."""

@@ -40,6 +40,18 @@ def test_a_role_in_a_membership_change_is_resolved_at_the_call() -> None:
     assert len({one.node for one in calls}) > 1
 
 
+def test_a_role_in_a_membership_change_passes_over_a_removed_node() -> None:
+    (first,) = removal("follower")
+    workload = [first, {**first, "at": "1.5s"}]
+    once, again = run_scenario(scenario(nodes=5, workload=workload), 1).history
+    assert once.outcome.kind == again.outcome.kind == "ok"
+    assert once.call.changes != again.call.changes
+
+    addition = {**first, "at": "1.2s", "with": {"changes": [{"add": once.call.changes[0].node}]}}
+    *_, last = run_scenario(scenario(nodes=5, workload=[*workload, addition]), 1).history
+    assert last.call.changes == once.call.changes
+
+
 def test_a_membership_change_fails_if_no_node_has_its_role() -> None:
     run = run_scenario(scenario(workload=removal("candidate")), 1)
     assert run.history[0].outcome.value == "no node has the role candidate"
