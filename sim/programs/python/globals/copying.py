@@ -180,7 +180,7 @@ class Copier:
             return self._copy_closure(value)
         if cls is MethodType:
             return MethodType(value.__func__, self._copy(value.__self__))
-        if cls in BOUND_METHODS:
+        if issubclass(cls, BOUND_METHODS):
             return getattr(self._copy(value.__self__), value.__name__)
         if cls is CACHED_FUNCTION:
             return lru_cache(**value.cache_parameters())(value.__wrapped__)

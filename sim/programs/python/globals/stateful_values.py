@@ -37,6 +37,7 @@ from splitbrain.sim.programs.host.members import (
 from splitbrain.sim.programs.host.threads.local import SharedLocal
 from splitbrain.sim.programs.python.patches.hashing import is_hashed_by_identity
 
+# Some built-in methods have a subclass of `BuiltinMethodType`, as `FileIO.write` does in 3.14.
 BOUND_METHODS = (MethodType, BuiltinMethodType, MethodWrapperType)
 _MUTABLE = (
     *(dict, list, set, bytearray, collections.deque, collections.UserDict, collections.UserList),
@@ -73,7 +74,7 @@ _FILES = (io.TextIOWrapper, io.BufferedWriter, io.BufferedRandom, io.FileIO)
 def is_real_writable_file(value: Any) -> bool:
     """Return whether this is, or wraps, a file that was opened for writing outside the run."""
     cls = type(value)
-    if cls is BuiltinMethodType:
+    if issubclass(cls, BuiltinMethodType):
         # Count the bound method of a real socket too. The patches that refuse real sockets are on
         # the class, so a method that was bound before the run would bypass them.
         return type(value.__self__) is socket.socket or is_real_writable_file(value.__self__)
@@ -157,7 +158,7 @@ class StatefulValues:
         if cls is FunctionType:  # a library's closure holds state just as its objects do
             is_closure = value.__closure__ and self.is_library(value.__module__)
             return bool(is_closure) and not self._is_global_of(value.__module__, value)
-        if cls in BOUND_METHODS:
+        if issubclass(cls, BOUND_METHODS):
             # While a built-in such as time.time is redirected, its __self__ is our replacement
             # function, which is not state of the program.
             return type(value.__self__) is not FunctionType and self.needs_copy(value.__self__)
