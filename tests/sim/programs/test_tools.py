@@ -70,6 +70,7 @@ async def two_phase_commit(node):
         assert node.name == OWNER  # also if the other node crashed during the write
         await reader.readuntil()
         node.observe(Decided(tx, True))
+        writer.close()
 
     await asyncio.start_server(participate, port=7000)
     if node.name == "n1":

@@ -27,6 +27,7 @@ SERVER = """
                 await asyncio.sleep(delay)
                 data[key] = [*data.get(key, ()), *value] if key == b"set" else value
             writer.write(b" ".join(data.get(key, ())) + b"\\n")
+        writer.close()
 
     async def main():
         server = await asyncio.start_server(handle, port=7000)
