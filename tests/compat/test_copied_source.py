@@ -81,8 +81,8 @@ def test_a_lab_draft_of_pbft_from_before_its_split_overrides_without_a_warning(r
     assert ModifiedPbft(me="n1", members=("n1",)).quorum_has_left([])
 
 
-def events(scenario, bug):
-    run = sb.run(scenario, mistake=bug, raises=False)
+def events(scenario, bug, **overrides):
+    run = sb.run(scenario, mistake=bug, raises=False, **overrides)
     return list(run.cluster.recorder.lines())[1:]  # without the header, which names the class
 
 
@@ -104,4 +104,7 @@ def test_a_copied_seeded_bug_gives_the_events_of_the_bundled_one(bug, old_protoc
     module, _, name = copy.partition(":")
     if not find_spec(module) or not hasattr(import_module(module), name):
         pytest.skip(f"a seeded bug that is newer than {RELEASE}")
-    assert events(bug.scenarios[0], copy) == events(bug.scenarios[0], bug.name)
+    # A copy keeps this class's second bug, which the bundled one has only up to release 1.2.
+    overrides = {"release": "1.2"} if bug.name == "sender-clock-trusted" else {}
+    scenario = bug.scenarios[0]
+    assert events(scenario, copy, **overrides) == events(scenario, bug.name, **overrides)
