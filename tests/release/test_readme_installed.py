@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import os
 import re
+import shutil
 
 import pytest
 
@@ -62,7 +63,8 @@ def test_readme_examples_run(installer, source, extras, tmp_path, tmp_path_facto
     }
     folder = tmp_path / "project"
     save_files("README", folder)
-    save_files("fuzzing", folder)
+    save_files("fuzzing", tmp_path / "guide")
+    shutil.copy(tmp_path / "guide" / "changes.py", folder)
     assert __version__ in must(scripts / "splitbrain", "--version", cwd=folder)
     assert (scripts / "pytest").exists()
 
