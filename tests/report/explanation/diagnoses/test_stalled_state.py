@@ -160,6 +160,87 @@ def test_named_nodes_show_the_first_part_in_which_a_long_field_differs():
     )
 
 
+@sb.message
+class Cell:
+    value: str
+    stamp: int
+    writer: str
+
+
+@sb.message
+class Cart:
+    items: frozenset[str]
+
+
+@sb.timer
+class CompactionDue:
+    pass
+
+
+@sb.timer
+class GossipDue:
+    pass
+
+
+@sb.process
+class Shop:
+    """Fills the field that ``fills`` names, with one other value at n2."""
+
+    me: sb.NodeId
+    fills: str = ""
+    key: str = "user:bob"
+    registers: sb.Map[str, Cell] = sb.durable(sb.Map())
+    carts: sb.Map[str, frozenset[str]] = sb.durable(sb.Map())
+    orders: tuple[Cart, ...] = sb.durable(())
+
+    def on_start(self, ctx):
+        items = frozenset(f"item-{n:02}" for n in range(20) if (self.me, n) != ("n2", 7))
+        cell = Cell("blue" if self.me == "n2" else "red", 1700, "n1")
+        values = {
+            "registers": sb.Map({"a": Cell("red", 1, "n1"), self.key: cell}),
+            "carts": sb.Map({"bob": items}),
+            "orders": (Cart(items),),
+        }
+        setattr(self, self.fills, values[self.fills])
+        ctx.set_timer(GossipDue(), 5 * sb.SECOND)
+        ctx.set_timer(CompactionDue(), 5 * sb.SECOND)
+
+    @sb.on_timer(GossipDue)
+    def gossip(self, ctx, timer):
+        pass
+
+    @sb.on_timer(CompactionDue)
+    def compact(self, ctx, timer):
+        pass
+
+
+def shops_agree(state):
+    n1, n2 = state["n1"], state["n2"]
+    assert getattr(n1, n1.fills) == getattr(n2, n2.fills), "n1 and n2 differ"
+
+
+@pytest.mark.parametrize(
+    ("parameters", "of_n1", "of_n2"),
+    [
+        ({"fills": "registers"}, "registers[user:bob].value=red", "registers[user:bob].value=blue"),
+        ({"fills": "carts"}, "carts[bob][item-07]=present", "carts[bob][item-07]=absent"),
+        (
+            {"fills": "orders"},
+            "orders[0].items[item-07]=present",
+            "orders[0].items[item-07]=absent",
+        ),
+        ({"fills": "registers", "key": "k" * 40}, "registers=(2 items)", "registers=(2 items)"),
+    ],
+)
+def test_a_nested_difference_is_shown_for_both_nodes_or_for_neither(parameters, of_n1, of_n2):
+    check = {"eventually-always": {"that": shops_agree, "bound": "100ms"}}
+    scenario = {"protocol": Shop, "nodes": 2, "parameters": parameters, "duration": "1s"}
+    assert sb.explain(sb.run({**scenario, "checks": [check]}, seed=1)).stalled_state == (
+        f"n1 now has {of_n1}; timers GossipDue, CompactionDue",
+        f"n2 now has {of_n2}; timers GossipDue, CompactionDue",
+    )
+
+
 @sb.process
 class NeverReopens(RaftServer):
     is_closed: bool = sb.volatile(False)

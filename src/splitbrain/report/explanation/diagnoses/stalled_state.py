@@ -14,7 +14,7 @@ from typing import Any
 
 from splitbrain._runtime.text import pluralize, shorten
 from splitbrain.report.explanation.events.facts import canonical, payload, type_name
-from splitbrain.report.explanation.field_values.changes import entries_of, subscript
+from splitbrain.report.explanation.field_values.changes import entries_of, names_set, subscript
 from splitbrain.report.explanation.field_values.values import ABSENT, format_payload
 from splitbrain.report.explanation.parts import Departure
 from splitbrain.report.explanation.step_selection.candidates import Candidates
@@ -65,52 +65,74 @@ def describe_stalled_state(
         latest_first = sorted(changes, key=lambda field: -changes[field])
         fields = [field for field in read if field in replay.fields(node)] + latest_first
         shown[node] = [*dict.fromkeys(fields)][:_MAX_FIELDS]
-    contrasts = _contrasts(shown, replay, candidates) if is_pair else {}
+
+    timers = _pending_timers(candidates, nodes)
+    openings = {node: f"{node} now has " for node in nodes}
+    endings, free = {}, {}
+    for node, room in zip(nodes, rooms, strict=True):
+        endings[node] = _describe_timers(timers[node], room // 2, candidates)
+        free[node] = room - len(openings[node] + endings[node])
+
+    contrasted = set()
+    differing = _long_differing_fields(shown, replay, candidates) if is_pair else {}
+    for field, by_node in differing.items():
+        for node, part in _contrast(field, by_node, free, candidates).items():
+            openings[node] += part
+            free[node] -= len(part)
+            contrasted.add(field)
 
     sentences = []
-    timers = _pending_timers(candidates, nodes)
-    for node, room in zip(nodes, rooms, strict=True):
-        opening = f"{node} now has "
-        ending = _describe_timers(timers[node], room // 2, candidates)
-        for path, by_node in contrasts.values():
-            part = f"{path}={format_payload(by_node[node], _DIFFERING_VALUE, {})}; "
-            if len(opening + part + ending) <= room:
-                opening += part
-        others = [field for field in shown[node] if field not in contrasts]
+    for node in nodes:
+        others = [field for field in shown[node] if field not in contrasted]
         values = dict(_narrow(one, replay.fields(node)[one], candidates) for one in others)
-        text = _describe_fields(values, room - len(opening + ending), candidates)
-        sentences.append(opening + text + ending)
+        text = _describe_fields(values, free[node], candidates)
+        sentences.append(openings[node] + text + endings[node])
     return tuple(sentences)
 
 
-def _contrasts(
+def _long_differing_fields(
     shown: Mapping[str, list[str]], replay: StateReplay, candidates: Candidates
-) -> dict[str, tuple[str, dict[str, Any]]]:
-    """Return, for each long field in which the nodes differ, the result of `_first_difference`.
-
-    Both nodes would otherwise read ``cells=(3 items)``.
-    """
-    contrasts = {}
+) -> dict[str, dict[str, Any]]:
+    """Return each node's value of the fields that differ, but would both read ``(3 items)``."""
+    differing = {}
     for field in dict.fromkeys(field for fields in shown.values() for field in fields):
         values = {node: replay.fields(node).get(field, ABSENT) for node in shown}
         is_named = any(_narrow(field, one, candidates)[0] != field for one in values.values())
         are_short = all(_fits(one, _SHORT_VALUE) for one in values.values())
         if _differ(values) and not (is_named or are_short or ABSENT in values.values()):
-            contrasts[field] = _first_difference(field, values, candidates)
-    return contrasts
+            differing[field] = values
+    return differing
+
+
+def _contrast(
+    field: str, values: dict[str, Any], free: Mapping[str, int], candidates: Candidates
+) -> dict[str, str]:
+    """Describe where a field first differs, for all nodes, or for none if one has no room.
+
+    If only one node showed its entry, the other would seem to lack it.
+    """
+    for width in (_DIFFERING_VALUE, 0):  # with 0, only the innermost part that differs
+        path, by_node = _first_difference(field, values, width, candidates)
+        parts = {
+            node: f"{path}={format_payload(value, _DIFFERING_VALUE, {})}; "
+            for node, value in by_node.items()
+        }
+        if all(len(parts[node]) <= free[node] for node in parts):
+            return parts
+    return {}
 
 
 def _first_difference(
-    path: str, values: dict[str, Any], candidates: Candidates
+    path: str, values: dict[str, Any], width: int, candidates: Candidates
 ) -> tuple[str, dict[str, Any]]:
-    """Return the first differing part that is short enough to show, and its value by node."""
-    if ABSENT in values.values() or all(_fits(one, _DIFFERING_VALUE) for one in values.values()):
+    """Return the first differing part that fits into ``width``, and its value by node."""
+    if ABSENT in values.values() or all(_fits(one, width) for one in values.values()):
         return path, values
     parts = {node: _parts(path, value, candidates) for node, value in values.items()}
     for inner in (inner for of_node in parts.values() for inner in of_node):
         inner_values = {node: parts[node].get(inner, ABSENT) for node in parts}
         if _differ(inner_values):
-            return _first_difference(inner, inner_values, candidates)
+            return _first_difference(inner, inner_values, width, candidates)
     return path, values
 
 
@@ -123,7 +145,7 @@ def _parts(path: str, value: Any, candidates: Candidates) -> dict[str, Any]:
     """Return the entries, items or fields of a value by their paths."""
     if (entries := entries_of(value)) is not None:
         return {subscript(path, key): entry for key, entry in entries.items()}
-    if isinstance(value, list) and path in candidates.witness.sets:
+    if isinstance(value, list) and names_set(path, candidates.witness.sets):
         return {
             f"{path}[{format_payload(item, 3 * _SHORT_VALUE, {})}]": "present" for item in value
         }

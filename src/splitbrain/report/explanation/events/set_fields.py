@@ -32,6 +32,10 @@ def sets_in(path: str, value: Any) -> Iterator[str]:
     elif isinstance(value, Mapping):
         for entry in islice(value.values(), _MAX_ENTRIES):
             yield from sets_in(path, entry)
+    elif isinstance(value, tuple):
+        # Only records, because an item that is itself a set would have the tuple's own path.
+        for record in filter(is_dataclass, value[:_MAX_ENTRIES]):
+            yield from sets_in(path, record)
     elif is_dataclass(value):
         for field in fields(value):
             yield from sets_in(f"{path}.{field.name}", getattr(value, field.name, None))

@@ -99,11 +99,15 @@ def differences(
             old_part = old.get(field, ABSENT)
             yield from differences(inner, f"{name}.{field}", old_part, new[field], sets)
     elif isinstance(old, list) and isinstance(new, list):
-        is_set = _SUBSCRIPT.sub("", name) in sets
-        if change := _list_change(Change(cell, name, old, new), is_set):
+        if change := _list_change(Change(cell, name, old, new), names_set(name, sets)):
             yield change
     else:
         yield _text_change(Change(cell, name, old, new))
+
+
+def names_set(name: str, sets: Collection[str]) -> bool:
+    """Return whether a part such as ``carts[bob]`` is a set. ``sets`` has no subscripts."""
+    return _SUBSCRIPT.sub("", name) in sets
 
 
 def _entry_differences(
