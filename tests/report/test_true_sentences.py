@@ -151,8 +151,10 @@ def test_campaign_offers_may_lose_only_if_it_fits_every_failing_seed():
     alone = min(seed for seed in is_offered if is_offered[seed])
     shared = max(seed for seed in is_offered if not is_offered[seed])
     assert alone < shared
-    assert "may_lose" in str(sb.campaign(scenario, seeds=[alone], workers=1))
-    assert "may_lose" not in str(sb.campaign(scenario, seeds=[alone, shared], workers=1))
+    for seeds, is_expected in [([alone], True), ([alone, shared], False)]:
+        campaign = sb.campaign(scenario, seeds=seeds, workers=1)
+        for text in (str(campaign), repr(campaign), str(campaign.summary)):
+            assert ("may_lose=" in text) == is_expected
 
 
 class NeedsNoFollower(RaftServer):

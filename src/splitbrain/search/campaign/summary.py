@@ -35,7 +35,7 @@ from splitbrain.search.campaign.lasting_crashes import (
 )
 from splitbrain.search.campaign.scenario_edits import predicate_digests
 from splitbrain.search.campaign.tally import MAX_LISTED_SEEDS as MAX_LISTED_SEEDS
-from splitbrain.search.campaign.tally import Tally
+from splitbrain.search.campaign.tally import Tally, without_relaxation
 from splitbrain.search.campaign.unvaried import unvaried_note, unvaried_settings
 from splitbrain.search.campaign.weaker_checks import weaker_check_notes
 from splitbrain.sim.check.stats import mean, percentiles, student_interval, wilson_interval
@@ -197,7 +197,9 @@ class _Totals:
             known["seeds"].append(seed)
         # Advice to demand less that fits only some seeds could hide the bug that the others show.
         if "relaxation" not in failure:
-            known["first"].pop("relaxation", None)
+            first = known["first"]
+            first["why"] = without_relaxation(first["why"], first)
+            first.pop("relaxation", None)
 
 
 # -- failures -----------------------------------------------------------------------------------
