@@ -170,9 +170,7 @@ def _auto_settings(scenario: Scenario) -> Iterator[Remark]:
     if "nemesis" in scenario.drawn:  # the settings are there for the seeds that draw `auto`
         return
     # An assumption that only rules a fault out, such as `loss: false`, promises no test of it.
-    promises_faults = any(value not in (False, "none") for value in scenario.assumptions.values())
-    # `shrink` drops `time_scale`, but keeps the assumptions of the generated faults that are left.
-    if promises_faults and not any(fault.optional for fault in scenario.faults):
+    if any(value not in (False, "none") for value in scenario.assumptions.values()):
         yield _warning("`assumptions` has no effect on a run without `nemesis: auto`")
     sets_rounds = any(check.id in _CHECKS_THAT_READ_TIME_SCALE for check in scenario.checks)
     paces_commands = "log" in scenario.kinds.watched

@@ -26,6 +26,10 @@ POWER_LOSS = {"at": "2s", "for": "1s", "crash": "all", "power_loss": True}
         ({"loss_until": "2s", "topology": {"link": {"loss": "0.1%"}}, "release": "0.7"}, "release"),
         ({"time_scale": "5ms"}, "`nemesis: auto`"),
         ({"assumptions": {"crashes": "stop"}}, "`nemesis: auto`"),
+        (
+            {"assumptions": {"crashes": "stop"}, "link": {"loss": "0.1%"}, "loss_until": "2s"},
+            "`assumptions` has no effect",
+        ),
     ],
 )
 def test_a_run_names_what_would_act_and_still_passes(keys, words):
@@ -39,20 +43,15 @@ def fails_at_once(state):
     return False
 
 
-def all_are_up(state):
-    return len(state.processes) == 2
-
-
-@pytest.mark.parametrize(("invariant", "faults_left"), [(fails_at_once, 0), (all_are_up, 1)])
-def test_a_minimal_scenario_gets_no_line_about_its_assumptions(invariant, faults_left):
+def test_a_minimal_scenario_without_faults_gets_no_line_about_its_assumptions():
     keys = {
         "assumptions": {"crashes": "recover"},
         "time_scale": "100ms",
         "faults": [{"at": "2s", "for": "1s", "crash": "n2", "optional": True}],
-        "checks": [{"always": {"that": invariant}}],
+        "checks": [{"always": {"that": fails_at_once}}],
     }
     minimal = sb.load(sb.shrink(sb.run({**COMMIT, **keys})).raw)
-    assert len(minimal.faults) == faults_left
+    assert not minimal.faults
     assert sb.run(minimal, trace=False).setup_warnings == ()
 
 
