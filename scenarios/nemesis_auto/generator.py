@@ -318,7 +318,7 @@ class AutoSettings:
     def _describe_leader(self) -> str:
         role = f"the node whose role is {self.pilot.leader_role}"
         if self.pilot.is_leader_fixed:
-            return f"{role}; no successions, because no other node took it over in a trial run"
+            return f"{role}; no successions, because no other node was seen to take it over"
         return role
 
     def _notes(self) -> Iterator[str]:

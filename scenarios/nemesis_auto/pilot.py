@@ -400,9 +400,11 @@ def _find_leader(scenario: Scenario, fault_free: Cluster, end_us: int) -> tuple[
     at_us = min(end_us, scenario.duration_us // 3)
     if scenario.kinds.infers_leader:
         # The server that acknowledges writes may be a fixed primary, which has no successors.
+        # We can tell only if the assumptions allow it to fail.
         return declared, any(
             _successor(scenario, declared, node, at_us, may_have_moved=True) is None
             for node in nodes_with_role(fault_free, scenario.nodes, declared)
+            if _failure(scenario, node, at_us) is not None
         )
     if declared == "leader" or not scenario.release.finds_leaders_and_bursts_writes:
         return declared, False

@@ -315,6 +315,14 @@ def test_inferred_leader_gets_successions_only_if_another_server_takes_over(stor
     assert not has_successions(FirstNodeStore)
 
 
+def test_inferred_leader_that_may_not_fail_is_not_taken_for_a_fixed_one():
+    def description(**assumptions):
+        return " ".join(auto_settings(sb.load(FirstNodeStore, assumptions=assumptions)).lines())
+
+    assert "no successions" in description(crashes="none")
+    assert "no successions" not in description(crashes="none", loss=False)
+
+
 @sb.message
 class Pulse:
     pass
