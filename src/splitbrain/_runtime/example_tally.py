@@ -27,11 +27,12 @@ from splitbrain._runtime.rule_coverage import RuleCoverage
 
 
 class Origin(NamedTuple):
-    """A scenario with a nemesis or draws, a seed, and the data that this seed draws from it."""
+    """A scenario with a nemesis or draws, a seed, and the data and settings that the seed draws."""
 
     template: Any
     seed: int
     raw: Mapping[str, Any]
+    drawn: Mapping[str, Any]
 
     def has_drawn(self, example: Mapping[str, Any]) -> bool:
         """Return whether an example is that data, apart from its faults, and not a test's edit."""

@@ -174,7 +174,7 @@ def assert_and_count(
         tally.caveat_rows.append(caveat_row(result))  # a seed alone would not repeat the example
         template, drawn = result.scenario, result.scenario.drawn
         if (origin := tally.origin) is not None and origin.has_drawn(scenario):
-            template, drawn = origin.template, origin.template.for_seed(origin.seed).drawn
+            template, drawn = origin.template, origin.drawn
         record_run(tally.passed_runs, template, result, drawn)
     return result, is_conclusive
 

@@ -20,13 +20,13 @@ from splitbrain.search.campaign.caveat_fields import CAVEAT_FIELDS
 from splitbrain.search.campaign.coverage import faults_of
 from splitbrain.search.campaign.definition import Campaign
 from splitbrain.search.campaign.summary import summarise
-from splitbrain.search.campaign.tally import evidence_fields
+from splitbrain.search.campaign.tally import outcome_fields
 from splitbrain.sim.campaign.result_store import Row
 
 _REPORTED_ELSEWHERE = (
     *CAVEAT_FIELDS,
     *("methods", "unreached_lines", "properties", "excepted", "tolerated"),
-    *("untested", "nemesis", "optional_operations"),
+    *("untested", "nemesis"),
 )
 """The fields of a row that the plugin reads by itself, or that would decide the test's verdict."""
 
@@ -51,7 +51,7 @@ class PassedRuns(NamedTuple):
 
     def add(self, run: RunResult, drawn: Mapping[str, Any]) -> None:
         """Add a run, with the settings that its seed drew."""
-        fields = evidence_fields(run)
+        fields = outcome_fields(run)
         row = {key: value for key, value in fields.items() if key not in _REPORTED_ELSEWHERE}
         row |= {"seed": run.seed, "drawn": dict(drawn), "metrics": {}, "delivered": 0}
         row |= {"faults": faults_of(run.usage, run.fault_records), "roles": [], "new_states": []}

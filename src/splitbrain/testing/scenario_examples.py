@@ -19,7 +19,7 @@ from collections.abc import Mapping
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any
 
 from hypothesis import strategies as st
 
@@ -59,10 +59,14 @@ def draw_keys(keys: Mapping[str, Any], draw: st.DrawFn) -> Raw:
 
 def concrete_data(scenario: Scenario, seed: int) -> Raw:
     """Return the scenario that ``seed`` draws, without the keys that do not affect its run."""
-    items = scenario.for_seed(seed).raw.items()
+    return _data_of(scenario.for_seed(seed), scenario)
+
+
+def _data_of(concrete: Scenario, template: Scenario) -> Raw:
+    items = concrete.raw.items()
     kept = {key: value for key, value in items if key not in _WITHOUT_EFFECT and value is not None}
     kept.pop(ENDS_EARLY, None)  # the test's own assertions may be about the rest of the run
-    if scenario.raw.get("draw"):
+    if template.raw.get("draw"):
         kept["drawn"] = {}  # in place of a copy of ``draw``, which would swamp a failure's report
     return dict(with_local_code(kept))
 
@@ -76,14 +80,6 @@ def with_loss_until(raw: Raw, until_us: int) -> Raw:
     return {**raw, LOSS_UNTIL: raw.get(LOSS_UNTIL, end)}
 
 
-class _Drawn(NamedTuple):
-    """The scenario that was last drawn, and from which inputs. Shrinking repeats these."""
-
-    template: Scenario | None
-    seed: int
-    raw: Raw
-
-
 class ScenarioExamples:
     """Draws from the scenario in ``path``, with ``changes``, which may hold strategies."""
 
@@ -91,7 +87,7 @@ class ScenarioExamples:
         self._path = path.resolve() if isinstance(path, Path) else path
         self._changes = changes
         self._templates: dict[str, Scenario] = {}
-        self._latest = _Drawn(None, 0, {})
+        self._latest = Origin(None, 0, {}, {})  # shrinking draws the same seed many times
 
     def __call__(self, draw: st.DrawFn, seed: int) -> Raw:
         """Draw the scenario for ``seed``."""
@@ -104,9 +100,9 @@ class ScenarioExamples:
         if _lacks_permanent_crash(template):
             record_not_tried(NO_PERMANENT_CRASH)
         if self._latest.template is not template or self._latest.seed != seed:
-            self._latest = _Drawn(template, seed, self._with_all_faults(template, seed))
+            self._latest = self._with_all_faults(template, seed)
         if OPEN:
-            OPEN[-1].origin = Origin(template, seed, self._latest.raw)
+            OPEN[-1].origin = self._latest
         raw: Raw = draw_nested(self._latest.raw, draw)  # a copy, which the test may change
         # The scenario's checks may count on its required faults.
         faults = [
@@ -114,13 +110,13 @@ class ScenarioExamples:
         ]
         return {**raw, "faults": faults, "seeds": changes.get("seeds")}
 
-    def _with_all_faults(self, template: Scenario, seed: int) -> Raw:
-        raw = concrete_data(template, seed)
-        if not is_from_networks(self._changes.get("link")) or "link__loss" in self._changes:
-            return raw
-        drawn = template.for_seed(seed)
-        until_us = min(drawn.faults.last_end_us(), drawn.duration_us) or drawn.duration_us // 2
-        return with_loss_until(raw, until_us)
+    def _with_all_faults(self, template: Scenario, seed: int) -> Origin:
+        concrete = template.for_seed(seed)
+        raw = _data_of(concrete, template)
+        if is_from_networks(self._changes.get("link")) and "link__loss" not in self._changes:
+            faults_end_us = min(concrete.faults.last_end_us(), concrete.duration_us)
+            raw = with_loss_until(raw, faults_end_us or concrete.duration_us // 2)
+        return Origin(template, seed, raw, concrete.drawn)
 
     def _control(self, changes: Raw) -> Tally:
         """Find out which checks the same protocol would be tested by without the overrides."""

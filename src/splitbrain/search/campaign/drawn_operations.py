@@ -127,6 +127,8 @@ def switch_off_notes(scenario: Scenario, control: Mapping[str, bool]) -> Iterato
     """Offer the settings that leave out each operation which only the bundled class completes."""
     # A name may go on to list the parts of its operation, as in "ChangeMembership (AddVoter)".
     refused = {name.partition(" ")[0] for name, succeeds in control.items() if succeeds}
+    if not refused:  # `options_of` would load the bundled scenario for nothing
+        return
     for option in options_of(scenario):
         if option.operation in refused:
             settings = (format_assignment(path, value) for path, value in option.off.items())
