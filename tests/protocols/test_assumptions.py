@@ -26,6 +26,7 @@ NOT_SHOWN = {
     ("maelstrom", "crashes"): "it is a default for the user's programs, not a need of the runtime",
     ("command", "max_fsync"): "it adds faults for the user's programs; the default has none",
     ("client", "max_fsync"): "it adds faults for the user's programs; the default has none",
+    ("raft", "early_timers"): "it adds faults to the storms; the default has none",
     ("training-cluster", "crashes"): "under crash-stop one node stays up, and there is no other",
 }
 """The declared assumptions for which no violation is expected when they are lifted, and why."""

@@ -213,5 +213,9 @@ def test_cassandras_detector_is_faster_than_the_timeout_and_more_accurate_than_p
 @pytest.mark.parametrize("seeds", long_except([3], [3, 1000]))
 def test_fuzzing_finds_no_violation(seeds):
     campaign = sb.campaign("fuzz-gossip-heartbeat", seeds=range(1, seeds + 1))
-    assert [row["seed"] for row in campaign.rows if row["verdict"] != "ok"] == []
+    for row in campaign.rows:
+        if row["verdict"] != "ok":  # a lone survivor has no live peer to suspect wrongly
+            assert (row["verdict"], row["drawn"]["nodes"]) == ("unknown", 2), row["seed"]
+            assert row["has_lasting_crash"]
+            assert all(one["rule"].endswith("strong-accuracy") for one in row["undecided"])
     assert len(campaign.rows) == seeds
