@@ -22,7 +22,7 @@ SEEDS = {
     "last-to-arrive": 2,
     "decides-on-one-proposal": 5,
     "counts-only-reports": 4,
-    "no-resend-after-recovery": 6,
+    "no-resend-after-recovery": 2,
 }
 IN_HUNTS = {
     ("prefers-its-own", "hunt-ballots"): 2,

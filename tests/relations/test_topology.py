@@ -52,6 +52,12 @@ _FEW_LINKS = Differs(
     "partition cuts the source's one or two links, the rumor is lost with it",
     lambda got: got.violated == {"eventual-delivery"},
 )
+
+
+def _only_the_source_knew(outcome):
+    return outcome.verdict == "unknown" and outcome.counts["residue"] == 19 / 20
+
+
 EXCEPTIONS = {
     ("heartbeat", "loss 30%"): Differs(
         "several heartbeats in a row are often lost, so a fixed timeout keeps making mistakes",
@@ -62,7 +68,10 @@ EXCEPTIONS = {
         lambda got: got.violated == {"eventual-strong-accuracy"},
     ),
     ("gossip", "ring"): _FEW_LINKS,
-    ("gossip", "line"): _FEW_LINKS,
+    ("gossip", "line"): Differs(
+        f"{_FEW_LINKS.why}; no delivery is due if only the source had it",
+        lambda got: _FEW_LINKS.outcome(got) or _only_the_source_knew(got),
+    ),
     ("gossip", "star"): Differs(
         "the source that crashes is the hub, so the other side of the partition stays cut off",
         lambda got: got.violated == {"eventual-delivery"} and got.counts["residue"] > 0.4,
