@@ -358,11 +358,15 @@ def test_workspace_is_accessible_and_resizable(page: Any) -> None:
     page.mouse.move(683, 400)
     page.mouse.up()
     assert page.locator("#write").bounding_box()["width"] == 683
+    usual = page.viewport_size
     resize(page, 390, 844)
-    assert page.evaluate("document.documentElement.scrollWidth") <= 390
-    assert page.locator("#view").bounding_box()["height"] > 500
-    page.get_by_role("button", name="Editor", exact=True).click()
-    assert page.locator("#write").is_visible() and not page.locator("#view").is_visible()
+    try:
+        assert page.evaluate("document.documentElement.scrollWidth") <= 390
+        assert page.locator("#view").bounding_box()["height"] > 500
+        page.get_by_role("button", name="Editor", exact=True).click()
+        assert page.locator("#write").is_visible() and not page.locator("#view").is_visible()
+    finally:  # other tests share the page, and a phone hides the editor after a run
+        resize(page, **usual)
 
 
 @pytest.mark.long
