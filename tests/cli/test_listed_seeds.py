@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 import splitbrain as sb
+from splitbrain.scenarios import runner
 
 pytestmark = pytest.mark.moderate
 
@@ -90,3 +91,55 @@ def test_some_seed_must_reach_each_coverage_condition(splitbrain):
         assert sb.run("led.yaml").verdict.verdict == verdict
         assert splitbrain("run", "led.yaml", "--json").exit_code == exit_code
         assert splitbrain("run", "led.yaml", "--json", "--seeds", "all").exit_code == exit_code
+
+
+POOLED = {
+    "protocol": "phi-accrual",
+    "nodes": 3,
+    "parameters": {"sample_every": "500ms"},
+    "link": {"loss": "20%"},
+    "faults": [{"at": "10s", "crash": "n1"}],
+    "checks": [{"strong-completeness": {"bound": "15s"}}],
+    "metrics": ["qos-over-seeds"],
+    "duration": "30s",
+    "seeds": "1..4",
+}
+
+
+def test_metric_over_seeds_does_not_simulate_the_checked_seeds_again(monkeypatch):
+    simulated, begin = [], runner.begin
+
+    def record(scenario, seed, **options):
+        simulated.append(seed)
+        return begin(scenario, seed, **options)
+
+    monkeypatch.setattr(runner, "begin", record)
+    run = sb.run(POOLED)
+    assert run.passed
+    assert simulated == [1, 2, 3, 4, 1]  # the last one has the trace
+
+
+@pytest.mark.parametrize(
+    "changes",
+    [
+        {},
+        {"checks": [f"{__name__}:by_seed"]},
+        {"checks": [{"strong-completeness": {"bound": "unknown"}}], "duration": "11s"},
+        {"nemesis": "auto", "faults": [], "checks": "auto", "seeds": "1..2"},
+    ],
+    ids=["passes", "fails", "calm", "drawn"],
+)
+def test_metric_over_seeds_is_the_same_with_and_without_a_seed(changes):
+    run = sb.run(POOLED | changes, trace=False)
+    assert run.metrics["qos-over-seeds"]
+    assert run.metrics == sb.run(POOLED | changes, run.seed, trace=False).metrics
+
+
+def has_no_levels_in_seed_2(run):
+    kinds = {type(observation).__name__ for _, _, observation, _ in run.observations}
+    return run.seed != 2 or "SuspicionLevel" not in kinds
+
+
+def test_own_check_sees_the_suspicion_levels_of_every_seed():
+    run = sb.run(POOLED, checks=[f"{__name__}:has_no_levels_in_seed_2"], trace=False)
+    assert (run.seed, run.verdict.verdict) == (2, "violated")

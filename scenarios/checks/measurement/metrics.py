@@ -50,11 +50,14 @@ if TYPE_CHECKING:
 
 _MAX_LISTED_SUSPECTS = 10
 
+type DetectorRecords = dict[str, list[PairRecord]]
+"""What one seed adds to the metric ``qos-over-seeds``, by the detector's name."""
 
-def measure(run: RunResult, others: Iterable[RunResult] = ()) -> dict[str, Any]:
+
+def measure(run: RunResult, others: Iterable[DetectorRecords] = ()) -> dict[str, Any]:
     """Compute the metrics that the scenario requests.
 
-    ``others`` holds runs with other seeds, for metrics that are aggregated over several seeds.
+    ``others`` holds the `records_to_pool` of other seeds, for a metric over several seeds.
     A metric whose observations are malformed is empty; ``run.skipped_metrics`` records why.
     """
     metrics: dict[str, Any] = {}
@@ -91,6 +94,16 @@ def detector_records(run: RunResult, *, silent: bool = True) -> dict[str, list[P
     return pair_records(run, silent=silent, stream=facts_of(run).stream if has_pending else None)
 
 
+def records_to_pool(run: RunResult) -> DetectorRecords:
+    """Return a run's records, labelled with its seed; none if its observations are malformed."""
+    if not is_measurable(run, OVER_SEEDS):
+        return {}
+    return {
+        name: [replace(record, run=str(run.seed)) for record in records]
+        for name, records in detector_records(run).items()
+    }
+
+
 def _qos(run: RunResult) -> dict[str, Any]:
     """Measure each failure detector's quality of service (Chen et al.), pooling all node pairs.
 
@@ -123,15 +136,12 @@ def _qos(run: RunResult) -> dict[str, Any]:
     }
 
 
-def _qos_over_seeds(run: RunResult, others: Iterable[RunResult] = ()) -> dict[str, Any]:
+def _qos_over_seeds(run: RunResult, others: Iterable[DetectorRecords] = ()) -> dict[str, Any]:
     """Measure failure-detector quality of service over all seeds, treating runs as independent."""
     pooled: dict[str, list[PairRecord]] = {}
-    for seed_run in chain((run,), others):
-        if not is_measurable(seed_run, OVER_SEEDS):
-            continue
-        for name, records in detector_records(seed_run).items():
-            labelled = [replace(record, run=str(seed_run.seed)) for record in records]
-            pooled.setdefault(name, []).extend(labelled)
+    for of_seed in chain((records_to_pool(run),), others):
+        for name, records in of_seed.items():
+            pooled.setdefault(name, []).extend(records)
     return {
         name: {
             **summarise_pooled_qos(records, by="run").to_json(),

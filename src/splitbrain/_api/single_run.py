@@ -110,6 +110,7 @@ def execute(
     has_runtimes: bool = False,
     prepare: Callable[[Cluster], None] | None = None,
     confirms: bool = True,
+    pooled: runner.Pooled | None = None,
 ) -> RunResult:
     """Run a loaded scenario. ``progress`` receives the current time and the end time in µs.
 
@@ -125,6 +126,7 @@ def execute(
             confirms=confirms,
             progress=progress,
             prepare=prepare,
+            pooled=pooled,
         )
         if has_runtimes:
             return simulate(scenario, seed)

@@ -51,12 +51,12 @@ from splitbrain.classroom.activity_summary import format_activity
 from splitbrain.classroom.site.protocol_source import editable_copy, source_files
 from splitbrain.classroom.site.sharing import module_name
 from splitbrain.report.run_summary import report
-from splitbrain.scenarios.checks.measurement.metrics import further_seeds, measure
+from splitbrain.scenarios.checks.measurement.metrics import measure
 from splitbrain.scenarios.loader import from_bytes, from_value
 from splitbrain.scenarios.model import AUTO
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.reading.yaml import yaml_text
-from splitbrain.scenarios.runner import ScenarioSimulator, run_scenario
+from splitbrain.scenarios.runner import ScenarioSimulator, further_records, run_scenario
 from splitbrain.scenarios.runs.code_shipping import install_sources
 from splitbrain.scenarios.verdict import name_stranded
 from splitbrain.sim.cluster.node import RunError
@@ -324,13 +324,11 @@ class Lab:
 
 def _add_metrics(run: RunResult, scenario: Scenario) -> None:
     """Compute the metrics of ``scenario`` for a run that was simulated without them."""
-    bare = replace(scenario, checks=(), metrics=())
-    others = (run_scenario(bare, seed, trace=False) for seed in further_seeds(scenario, run.seed))
     # A supposition has the metrics of the run that it replaced.
     measured = run if run.original is None else run.original
     measured.scenario = scenario.for_seed(run.seed)
     with redirect_stdout(_Output(len)):  # discard the output of the other seeds
-        run.metrics = measure(measured, others)
+        run.metrics = measure(measured, further_records(scenario, measured, {}))
 
 
 # -- user input ---------------------------------------------------------------------------------
