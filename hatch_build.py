@@ -1,4 +1,4 @@
-"""The build hook, which generates the former module paths and adapts the READMEs to the wheel."""
+"""The build hook, which adapts the READMEs to the wheel."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def with_installed_links(text: str, readme: str) -> str:
 
 
 class BuildHook(BuildHookInterface):
-    """Generates into the checkout for an editable installation, and outside it for a wheel."""
+    """Gives a wheel the adapted READMEs. An editable installation uses those of the checkout."""
 
     def initialize(self, version: str, build_data: dict[str, Any]) -> None:
         self._readmes = TemporaryDirectory()

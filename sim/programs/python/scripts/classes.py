@@ -282,7 +282,7 @@ def _compare_as(counterpart: type, compare: Any, own: object, other: object) -> 
     theirs = type(other)
     try:
         _set_class(other, counterpart)
-    except TypeError:  # Python 3.11 refuses this for a class with slots and weak references
+    except TypeError:  # Python refuses this if each class has a base of its own with slots
         copy: object = object.__new__(counterpart)
         _set_fields(copy, _fields_of(other))
         return compare(own, copy)

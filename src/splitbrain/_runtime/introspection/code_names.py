@@ -61,7 +61,7 @@ def names_in_code(top: CodeType) -> Names:
                 prefix = f"{module}." if step.argval else module
                 members = (prefix + member for member in steps[at - 1].argval or ())
                 names.imports |= dict.fromkeys((module, *members))
-            elif step.opname in ("LOAD_ATTR", "LOAD_METHOD"):
+            elif step.opname == "LOAD_ATTR":
                 if steps[at - 1].opname == "LOAD_NAME":
                     names.configured[steps[at - 1].argval] = None
             elif in_function and step.opname in ("STORE_GLOBAL", "DELETE_GLOBAL"):

@@ -54,9 +54,9 @@ def _references(
             continue
         line = instruction.positions and instruction.positions.lineno
         location = f"{file}:{line or code.co_firstlineno}"
-        # Python 3.13 fuses two accesses to locals, as in STORE_FAST_LOAD_FAST.
+        # Python fuses two accesses to locals, as in STORE_FAST_LOAD_FAST.
         names = name if "FAST" in operation and isinstance(name, tuple) else (name,)
-        if top is not None and operation in ("LOAD_ATTR", "LOAD_METHOD") and _has_attributes(top):
+        if top is not None and operation == "LOAD_ATTR" and _has_attributes(top):
             if isinstance(top.value, (type, FunctionType, *CONTAINERS)):
                 yield top
             top = Reference(f"{top.name}.{name}", getattr(top.value, name, None), location)
