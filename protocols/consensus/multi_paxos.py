@@ -59,6 +59,9 @@ from splitbrain.protocols.spec import check_parameter_minimums
 
 __all__ = ["MultiPaxos", "check_parameters", "shared_parameters", "votes_match_ballots"]
 
+LONG_BACKLOG = 32
+"""The number of undecided slots from which a leader looks for a retried request among them."""
+
 
 @message
 class Value:
@@ -438,12 +441,20 @@ class MultiPaxos:
         if self.role is not Role.LEADER:
             self.respond(ctx, m, fail(NOT_LEADER))
             return
+        # A retry in a second slot is harmless, because the sessions skip it. But each heartbeat
+        # resends all undecided slots, so while nothing is chosen, retries would flood the network.
+        if len(self.accepts) >= LONG_BACKLOG and self.is_proposed(m):
+            return
         last = max(self.chosen.last_index, max(self.accepts, default=0))
         before = self.accepted[last].value if last in self.accepted else None
         if before is None and last:
             before = self.chosen[last]
         time_us = ctx.now() if before is None else max(ctx.now(), before.time_us)
         self.propose(ctx, last + 1, Value(m, time_us))
+
+    def is_proposed(self, request: Request) -> bool:
+        """Return whether an undecided slot holds ``request``. Choosing that slot answers it."""
+        return any(self.accepted[slot].value.request == request for slot in self.accepts)
 
     def respond(self, ctx: Context, request: Request | None, outcome: Outcome) -> None:
         """Respond to a client, with a leader hint."""

@@ -10,6 +10,7 @@ from splitbrain.grpc_runner.runner import run_real
 from splitbrain.protocols.api import Map
 from splitbrain.protocols.clients.messages import Request
 from splitbrain.protocols.consensus.multi_paxos import (
+    LONG_BACKLOG,
     Accept,
     Accepted,
     Chosen,
@@ -77,6 +78,19 @@ def test_new_leader_has_a_full_timeout_to_hear_from_a_quorum() -> None:
     effects = step(made, Receive("n2", Promise(made.ballot, Map(), 1, ())))
     assert SetTimer(ElectionTimeout(), made.election_timeout_us) in effects
     assert not made.heard
+
+
+def test_retries_do_not_lengthen_a_long_backlog_but_new_requests_do() -> None:
+    made = candidate()
+    sent(made, "n2", Promise(made.ballot, Map(), 1, ()))
+    for _ in range(2 * LONG_BACKLOG):
+        sent(made, "c1", RED.request)
+    assert len(made.accepts) == LONG_BACKLOG
+    sent(made, "c1", BLUE.request)
+    assert len(made.accepts) == LONG_BACKLOG + 1
+
+    (answer,) = sent(made, "n2", Accepted(made.ballot, 1))
+    assert (answer.dst, answer.message.sequence) == ("c1", RED.request.sequence)
 
 
 def test_a_follower_learns_only_what_this_leader_proposed() -> None:
