@@ -10,7 +10,6 @@ harmless:
     skip SampleDue: The timer only samples suspicion levels for plots.
   gossip:
     ignore Refused: A refused node then waits for its next cycle, as it does with `hunt_limit` 0.
-    stall late: Every rumor has reached every node by then, and nobody publishes another.
   raft:
     ignore KeepAlive, ignore KeepAliveReply, skip KeepAliveDue: >-
       Without keep-alives, a stalled disk costs an election, as it does with the default settings.
@@ -127,8 +126,6 @@ blind:
   clocks:
     blank Tell: No check compares what the call returns.
     stall one, zombie one, zombie all: The clock condition is a safety property.
-  ring-all-reduce:
-    stall late: The run ends within the bound of the last collective.
   training-cluster:
     stall late: The goodput stays above its limit.
   abd:
