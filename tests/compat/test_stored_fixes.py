@@ -78,6 +78,12 @@ def test_fix_is_confirmed_only_for_this_version_although_auto_derives_other_boun
     assert result["now"]["seeds"] == result["now"]["needed"]
 
 
+@pytest.mark.parametrize("release", [RELEASE_1_0, CURRENT])
+def test_failure_under_other_draws_says_so(release):
+    report = cli("fixed runs/gossip --workers 1", codes=(1,)).stdout
+    assert ("The campaign ran under splitbrain 1.0.0" in report) == (release != CURRENT)
+
+
 @old_releases
 @pytest.mark.parametrize("name", ["gossip", "raft"])
 def test_untouched_file_is_not_called_edited(name):

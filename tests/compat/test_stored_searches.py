@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 import runpy
 import shutil
@@ -13,6 +14,7 @@ import splitbrain as sb
 from tests.compat.support import (
     RELEASES,
     VERSIONS,
+    cli,
     cli_json,
     read_json,
     read_jsonl,
@@ -111,12 +113,17 @@ def test_shrink_reuses_its_folder() -> None:
 
 
 @pytest.mark.slow
-def test_campaigns_with_failures_are_shrunk() -> None:
+def test_campaigns_with_failures_are_shrunk(release: str) -> None:
+    """Before 2.0 a campaign kept only seeds, so a failure that needs drawn faults may be gone."""
     folders = [one for one in Path("campaigns").iterdir() if one.name != "finished"]
     assert folders
     for folder in folders:
-        found = cli_json(f"shrink {folder} --runs 2")
-        assert len(found["results"]) == len(read_json(folder / "summary.json")["failures"]) > 0
+        found = json.loads(cli(f"shrink {folder} --runs 2 --json", codes=(0, 2)).stdout)
+        kinds = read_json(folder / "summary.json")["failures"]
+        assert len(found["results"]) + len(found["skipped"]) == len(kinds) > 0
+        for skipped in found["skipped"]:
+            assert read_json(folder / "campaign.json")["raw"]["nemesis"] == "auto"
+            assert f"ran under splitbrain {VERSIONS[release]}.0" in skipped["why"]
 
 
 @since("4b29ed2")

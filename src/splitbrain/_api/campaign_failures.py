@@ -15,6 +15,7 @@ from splitbrain._api.errors import ArgumentError, NoFailureError
 from splitbrain._api.failing_runs import RunInputs, guarded_imports
 from splitbrain._api.loading import load_with
 from splitbrain._runtime.import_path import modules_beside
+from splitbrain._version import __version__
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.command_executables import warn_of_changed_executables
 from splitbrain.scenarios.process.command_scenarios import with_relocated_directories
@@ -37,13 +38,14 @@ class CampaignFailures:
     """A campaign's scenario, and its failing seeds by kind, in the order in which to try them.
 
     ``needs`` has the drawn options that a stored campaign found each kind to need, and ``stored``
-    the scenarios that it kept, by seed.
+    the scenarios that it kept, by seed. ``version`` is that of the splitbrain that ran it.
     """
 
     scenario: Scenario
     seeds: Mapping[str, list[int]]
     needs: Mapping[str, Any] = field(default_factory=dict)
     stored: Mapping[int, Mapping[str, Any]] = field(default_factory=dict)
+    version: str = __version__
 
     def inputs(self, seed: int) -> RunInputs:
         """Return what repeats a failing seed. Unless it is ``stored``, it is drawn again."""
@@ -113,7 +115,8 @@ def campaign_failures(
             kind: sorted(of_kind, key=lambda seed: seed not in files)
             for kind, of_kind in stored.failures.items()
         }
-        yield CampaignFailures(scenario, seeds, {} if overrides else stored.needs, files)
+        needs = {} if overrides else stored.needs
+        yield CampaignFailures(scenario, seeds, needs, files, str(stored.identity.get("version")))
 
 
 def _load(stored: StoredCampaign, overrides: Mapping[str, Any]) -> Scenario:

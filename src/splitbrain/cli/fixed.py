@@ -218,6 +218,11 @@ def _lines(known: KnownFailure, result: FixResult, rerun: str) -> Iterator[str]:
         which = "the same failure" if known.kind in kinds else f"a new failure: {kinds[0]}"
         yield f"now:    {coloured('violated', 'FAILS')}: seed {result.failing_seed}: {which}"
         yield f"  {result.failures[0]['why']}"
+        if result.upgrade_caveat:
+            yield (
+                f"  The campaign ran under splitbrain {known.version}. This version may draw other "
+                "faults and calls, so the cause may be another."
+            )
         yield f"  repeat: {rerun}"
         return
     if result.outcome == "unknown":

@@ -145,15 +145,15 @@ class Store(Rows):
         self.write((self._header, *map(encode_row, rows)))
 
     def _check(self, resume: bool) -> None:
+        with self.path.open("rb") as file:
+            header = try_decode_row(file.readline())
+        if header is not None and "splitbrain_sweep" in header:
+            refuse_other_version(self.path, header)
         if not resume:
             raise CampaignError(
                 f"{self.path}: already contains results; continue with --resume, or choose another "
                 "folder with --out"
             )
-        with self.path.open("rb") as file:
-            header = try_decode_row(file.readline())
-        if header is not None and "splitbrain_sweep" in header:
-            refuse_other_version(self.path, header)
         if header != decode_row(self._header):
             raise CampaignError(
                 f"{self.path}: contains results of another sweep (the settings, seeds, "
