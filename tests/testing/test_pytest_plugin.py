@@ -172,6 +172,18 @@ def test_the_plugin_does_not_import_the_simulator() -> None:
     assert done.stdout.strip() == "[]"
 
 
+def test_only_the_asserts_of_the_user_are_rewritten(tmp_path: Path) -> None:
+    (tmp_path / "conftest.py").write_text("import splitbrain.sim.engine\n")
+    (tmp_path / "test_loaders.py").write_text(
+        "from splitbrain.sim import engine, units\n"
+        "def test_loaders():\n"
+        "    loaders = engine.__spec__.loader, units.__spec__.loader, __spec__.loader\n"
+        "    print('loaders:', *(type(loader).__name__ for loader in loaders))\n"
+    )
+    printed = run_pytest(tmp_path, "-s").stdout
+    assert "loaders: SourceFileLoader SourceFileLoader AssertionRewritingHook" in printed
+
+
 def test_regression_tests_with_the_same_name_each_run_their_own_scenario(tmp_path: Path) -> None:
     for name, found in {"first-bug": "raft", "second-bug": "gossip", "third-bug": "swim"}.items():
         (tmp_path / name).mkdir()
