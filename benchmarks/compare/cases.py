@@ -100,8 +100,11 @@ from splitbrain.testing import check, scenarios
 @settings(max_examples=20)
 @given(scenarios("fuzz-raft"))
 def test_raft(scenario):
-    check(scenario)
+    run = check(scenario)
+    with open("delivered.txt", "a") as counts:
+        print(run.cluster.delivered_count, file=counts)
 """
+"""Each side draws examples of its own, so the test also records how much they have simulated."""
 LOOPS: dict[str, tuple[Callable[[], Job], int]] = {
     "short-runs": (idle_raft, 500),
     "recorded-run": (partial(library_run, "raft-split-brain", trace=True), 1),

@@ -82,6 +82,8 @@ def measure(tree: Path, case: str, base: Path) -> Sample:
 
 
 def _output_size(folder: Path) -> dict[str, float]:
+    if (counts := folder / "delivered.txt").exists():
+        return {"messages": sum(map(int, counts.read_text(encoding="utf-8").split()))}
     trace = next(folder.rglob("trace.jsonl.gz"), None)
     if trace is None:
         return {}
