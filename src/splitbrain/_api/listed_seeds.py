@@ -14,7 +14,6 @@ from splitbrain.scenarios.checks.measurement.metrics import (
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.model import Scenario
-from splitbrain.scenarios.process.detectors import mute_level_samples
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.sim.check.evidence import Evidence
 
@@ -38,6 +37,7 @@ def run_listed_seeds(
     first_seed = scenario.seeds[0]
     if len(scenario.seeds) == 1:
         return execute(first_seed)
+    from splitbrain.scenarios.process.detectors import mute_level_samples
     from splitbrain.search.campaign.tally import CONDITIONS_REACHED, Tally, evidence_fields
 
     # A metric over seeds would simulate them all a second time. So the run that has the metric
