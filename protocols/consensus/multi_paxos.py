@@ -60,7 +60,7 @@ from splitbrain.protocols.spec import check_parameter_minimums
 __all__ = ["MultiPaxos", "check_parameters", "shared_parameters", "votes_match_ballots"]
 
 LONG_BACKLOG = 32
-"""The number of undecided slots from which a leader looks for a retried request among them."""
+"""With this many undecided slots, a leader ignores a retry of a request that one of them holds."""
 
 
 @message

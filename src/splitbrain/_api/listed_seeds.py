@@ -76,5 +76,8 @@ def _may_read_levels(scenario: Scenario) -> bool:
 
 
 def _is_as_without_checks(run: RunResult) -> bool:
-    """Return whether no check has ended a run early, added a calm to it or replaced it."""
+    """Return whether a run has the same events as it would have without its checks.
+
+    A check can end a run early, extend it by a calm, or replace it with a variant.
+    """
     return run.on == "simulator" and run.original is None and run.end_us == run.scenario.duration_us
