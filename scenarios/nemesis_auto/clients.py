@@ -5,10 +5,11 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
+from splitbrain._runtime.bundled_classes import is_bundled_protocol
 from splitbrain.protocols.values import MS
 from splitbrain.scenarios.nemesis_auto.load import Load, up_to
 from splitbrain.scenarios.nemesis_auto.setup import Setup
-from splitbrain.scenarios.process.class_loading import invariant_of, is_bundled_protocol
+from splitbrain.scenarios.process.class_loading import invariant_of
 from splitbrain.scenarios.reading.environments import any_overlap
 from splitbrain.scenarios.runs.fitting_record import fitting_of
 from splitbrain.scenarios.traffic.client_nodes import NodeTraffic

@@ -12,9 +12,10 @@ from dataclasses import dataclass
 from inspect import get_annotations
 from typing import Any
 
+from splitbrain._runtime.bundled_classes import is_bundled_protocol
 from splitbrain._runtime.parameters import option_annotations, written_name
 from splitbrain.protocols.spec import _MISSING, spec_of
-from splitbrain.scenarios.process.class_loading import hints_of, is_bundled_protocol
+from splitbrain.scenarios.process.class_loading import hints_of
 from splitbrain.scenarios.process.parameters import AUTOMATIC
 
 

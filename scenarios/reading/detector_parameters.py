@@ -9,8 +9,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from splitbrain._runtime.bundled_classes import is_bundled_protocol
 from splitbrain.protocols.spec import spec_of
-from splitbrain.scenarios.process.class_loading import Protocol, is_bundled_protocol
+from splitbrain.scenarios.process.class_loading import Protocol
 from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.process.parameter_types import written_name
 from splitbrain.scenarios.process.parameters import accepted_keys, has_custom_parser

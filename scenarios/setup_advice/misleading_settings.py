@@ -11,11 +11,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from splitbrain._runtime.bundled_classes import is_bundled_protocol
 from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain._runtime.text import join_first
 from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.model import LOSS_UNTIL, Scenario
-from splitbrain.scenarios.process.class_loading import is_bundled_protocol
 from splitbrain.sim.faults import faults as f
 from splitbrain.sim.faults.targets import TRIGGER
 from splitbrain.sim.links.links import link_mapping

@@ -15,6 +15,7 @@ from dataclasses import dataclass, replace
 from functools import cache, partial
 from typing import Self
 
+from splitbrain._runtime.bundled_classes import is_bundled_protocol
 from splitbrain._runtime.text import join_with_and
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.checks.disconnections import remedy_for_links
@@ -22,7 +23,7 @@ from splitbrain.scenarios.checks.inputs.rerun_scope import scope_of
 from splitbrain.scenarios.checks.recovery import recovers
 from splitbrain.scenarios.checks.recovery.service_limits import exceeded_limit, has_bundled_class
 from splitbrain.scenarios.model import CheckSpec, Scenario
-from splitbrain.scenarios.process.class_loading import invariant_of, is_bundled_protocol
+from splitbrain.scenarios.process.class_loading import invariant_of
 from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.runs.fitting_record import FAIR_BOUND, fitting_of
 from splitbrain.scenarios.runs.result import RunResult

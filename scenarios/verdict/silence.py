@@ -28,6 +28,7 @@ from dataclasses import dataclass, replace
 from itertools import chain
 from typing import NamedTuple, Self
 
+from splitbrain._runtime.bundled_classes import is_bundled_protocol
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.advised_results import relaxation, with_relaxation
@@ -45,7 +46,6 @@ from splitbrain.scenarios.checks.recovery import recovers, tolerance
 from splitbrain.scenarios.checks.recovery.recovery_period import WITHOUT_CHECK, name_types
 from splitbrain.scenarios.checks.recovery.service_limits import is_raft
 from splitbrain.scenarios.model import Scenario
-from splitbrain.scenarios.process.class_loading import is_bundled_protocol
 from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.runs.caveats import Caveat
 from splitbrain.scenarios.runs.result import RunResult

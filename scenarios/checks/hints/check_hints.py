@@ -7,6 +7,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 
+from splitbrain._runtime.bundled_classes import is_bundled_protocol
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.definition import requires_bound
 from splitbrain.scenarios.checks.hints.bound_hints import bound_origin, with_bound_key
@@ -14,7 +15,6 @@ from splitbrain.scenarios.checks.hints.guarantees import MAIN_RULES, name_guaran
 from splitbrain.scenarios.checks.hints.suitable import suitable_checks
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.model import AUTO
-from splitbrain.scenarios.process.class_loading import is_bundled_protocol
 from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.process.core_protocols import CORE_PROTOCOLS
 from splitbrain.scenarios.process.node_kinds import Kinds

@@ -12,12 +12,12 @@ from copy import copy
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from splitbrain._runtime.bundled_classes import is_bundled_protocol
 from splitbrain._user_warnings import warn_user
 from splitbrain.protocols.contract import declaration_of, field_of
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.inputs.deadlines import stable_from as stable_from
-from splitbrain.scenarios.process.class_loading import is_bundled_protocol
 from splitbrain.sim.check.node_stops import collect_stops, spans_by_node
 from splitbrain.sim.check.rumors import Rumor, collect_rumors
 from splitbrain.sim.check.stream import NodeEvent, Record

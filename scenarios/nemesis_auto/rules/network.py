@@ -5,12 +5,12 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
+from splitbrain._runtime.bundled_classes import is_bundled_protocol
 from splitbrain._runtime.text import join_with_and
 from splitbrain.protocols.clients.messages import Request
 from splitbrain.protocols.spec import spec_of
 from splitbrain.scenarios.nemesis_auto.planner import ANYONE, EVERYONE, Planner, When, rule
 from splitbrain.scenarios.nemesis_auto.rules.nodes import crash
-from splitbrain.scenarios.process.class_loading import is_bundled_protocol
 from splitbrain.scenarios.traffic.spec import Traffic
 from splitbrain.sim.faults import faults as f
 

@@ -1,4 +1,4 @@
-"""Finds the bundled process class that a class extends.
+"""Tells bundled code from the user's, and finds the bundled process class that a class extends.
 
 The simulator needs no more than that. All else asks the record in
 :mod:`splitbrain.scenarios.process.class_under_test`.
@@ -18,3 +18,8 @@ def bundled_base(cls: type) -> type | None:
         if is_correct and "__splitbrain__" in vars(base):  # an interface is no process
             return base
     return None
+
+
+def is_bundled_protocol(definition: object) -> bool:
+    """Return whether a class or function is part of a bundled protocol or of its seeded bugs."""
+    return str(getattr(definition, "__module__", "")).startswith(_PROTOCOLS)

@@ -13,10 +13,10 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 from typing import Any
 
+from splitbrain._runtime.bundled_classes import is_bundled_protocol
 from splitbrain.classroom.live.branch_simulation import BranchRun
 from splitbrain.scenarios.checks.recovery import recovers
 from splitbrain.scenarios.model import Scenario
-from splitbrain.scenarios.process.class_loading import is_bundled_protocol
 from splitbrain.scenarios.runner import ScenarioSimulator
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.verdict import Conclusion, conclude, name_stranded
