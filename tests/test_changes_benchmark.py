@@ -10,7 +10,7 @@ from benchmarks.changes import __main__ as command
 from benchmarks.changes import all_cases
 from benchmarks.changes.cases import Case
 from benchmarks.changes.tables import bugs_of, comparison, share_within, summary
-from benchmarks.changes.trials import Trial, follow_rows, fuzz_broken, read_trials
+from benchmarks.changes.trials import UNLIMITED, Trial, follow_rows, fuzz_broken, read_trials
 
 pytestmark = pytest.mark.moderate
 
@@ -33,8 +33,30 @@ def test_share_leaves_out_late_finds_and_early_misses():
 
 def test_summary_reports_safety_and_liveness_apart():
     lines = list(summary([trial("A", 1, 5), trial("B", 1, 30, "missed", kind="liveness")]))
-    assert "| safety | 1 | 0 % | **100 %** | 1 | 0 |" in lines
-    assert "| liveness | 1 | 0 % | **0 %** | 0 | 1 |" in lines
+    assert "| safety | 1 | 0 % | **100 %** | 1 | 0 | 100 % |" in lines
+    assert "| liveness | 1 | 0 % | **0 %** | 0 | 1 | not run |" in lines
+
+
+def test_default_campaign_counts_only_finds_within_its_seeds():
+    missed = [trial(name, 1, 10, "missed") for name in "AB"]
+    late = trial("C", 1, 9)._replace(seeds=1001)
+    defaults = [trial("A", 1, 80, limit=UNLIMITED), trial("B", 1, 90, "missed", limit=UNLIMITED)]
+    lines = list(summary([*missed, late, trial("D", 1, 2), *defaults]))
+    assert "| safety | 4 | 25 % | **50 %** | 2 | 2 | 50 % |" in lines
+    assert [line[-3] for line in lines if line.startswith("The default campaign")] == ["B", "C"]
+
+
+def test_command_runs_the_default_campaign_only_of_a_missed_bug(monkeypatch):
+    started = []
+
+    def fuzz(case, start, limit):
+        started.append((start, limit))
+        return trial(case.name, start, 1, "missed" if start == 8 else "violated", limit=limit)
+
+    monkeypatch.setattr(command, "fuzz_broken", fuzz)
+    monkeypatch.setattr(sys, "argv", ["changes", "LeavesGaps", "--default", "--starts", "7", "8"])
+    assert command.main() == 0
+    assert started == [(7, 10), (8, 10), (8, UNLIMITED)]
 
 
 def test_comparison_names_lost_and_gained_bugs_among_like_campaigns():

@@ -7,12 +7,20 @@ how to select classes, and how to store and compare results. All labels are mode
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from itertools import product
 
 import splitbrain as sb
 from benchmarks import Measurement
 from benchmarks.changes.cases import Case, read_cases, read_protocol_cases
-from benchmarks.changes.tables import SOON_S, bugs_of, by_kind, share_within
-from benchmarks.changes.trials import Trial, fuzz_broken, fuzz_correct
+from benchmarks.changes.tables import (
+    SOON_S,
+    bugs_of,
+    by_kind,
+    default_share,
+    found_by_default,
+    share_within,
+)
+from benchmarks.changes.trials import UNLIMITED, Trial, fuzz_broken, fuzz_correct
 
 # Never tune the search on these: it would come to fit their first seeds, and the figures would no
 # longer predict anything. Pass others with --starts.
@@ -38,6 +46,9 @@ def _found(trials: Sequence[Trial]) -> Iterator[Measurement]:
     for kind, group in by_kind(bugs).items():
         name, share = f"{kind} bugs found within {SOON_S} CPU s", share_within(group, SOON_S)
         yield Measurement(name, 100 * share, f"% of {len(group)}")
+        if (by_default := default_share(group, found_by_default(trials))) is not None:
+            name = f"{kind} bugs found by the default campaign"
+            yield Measurement(name, 100 * by_default, f"% of {len(group)}")
     for bug in bugs:
         yield Measurement(bug.name, bug.rate, "finds/CPU s", note=f"seconds: {bug.times}")
 
@@ -71,6 +82,10 @@ def run(smoke: bool) -> list[Measurement]:
     cases = [case for case in all_cases() if not smoke or case.name in SMOKE]
     starts, seeds = (STARTS[:1], 1) if smoke else (STARTS, SEEDS)
     bugs = [case for case in cases if case.label == "broken"]
-    broken = [fuzz_broken(case, start, SOON_S) for start in starts for case in bugs]
+    broken = []
+    for start, case in product(starts, bugs):
+        broken.append(fuzz_broken(case, start, SOON_S))
+        if not (smoke or broken[-1].decides_default):
+            broken.append(fuzz_broken(case, start, UNLIMITED))
     correct = [fuzz_correct(case, 1, seeds) for case in cases if case.label == "correct"]
     return [*_found(broken), _held(correct), _aimed(cases)]

@@ -11,10 +11,18 @@ from pathlib import Path
 from benchmarks.changes import SEEDS, STARTS, all_cases
 from benchmarks.changes.cases import Case
 from benchmarks.changes.tables import SOON_S, comparison, summary
-from benchmarks.changes.trials import Trial, append_trial, fuzz_broken, fuzz_correct, read_trials
+from benchmarks.changes.trials import (
+    UNLIMITED,
+    Trial,
+    append_trial,
+    fuzz_broken,
+    fuzz_correct,
+    read_trials,
+)
 
 _EXAMPLES = """examples:
   python -m benchmarks.changes broken --rows after.jsonl    # run it again to resume
+  python -m benchmarks.changes safety --default --rows after.jsonl
   python -m benchmarks.changes correct --seeds 20
   python -m benchmarks.changes LeavesGaps general --starts 1001 2001 --seconds 30
   python -m benchmarks.changes --show after.jsonl
@@ -34,6 +42,7 @@ def _parser() -> argparse.ArgumentParser:
     add("--starts", type=int, nargs="+", help=f"default: {STARTS} if broken, and 1 if correct")
     add("--seconds", type=int, default=SOON_S, help="CPU limit if broken (%(default)s)")
     add("--seeds", type=int, default=SEEDS, help="number of seeds if correct (%(default)s)")
+    add("--default", action="store_true", help="run the default campaign of each missed bug too")
     add("--all", action="store_true", help="list the rate of every bug, not only of the slow ones")
     add = parser.add_mutually_exclusive_group().add_argument
     add("--rows", type=Path, metavar="FILE", help="append each campaign that this file lacks")
@@ -50,20 +59,24 @@ def _measure(cases: Sequence[Case], options: argparse.Namespace) -> Iterator[Tri
     """Yield the trials start by start, so that an interrupted run has covered every class."""
     stored = read_trials(options.rows) if options.rows and options.rows.exists() else []
     known = {(trial.name, trial.start, trial.limit): trial for trial in stored}
-    for label, fuzz, starts, limit in (
-        ("broken", fuzz_broken, STARTS, options.seconds),
-        ("correct", fuzz_correct, [1], options.seeds),
-    ):
+
+    def trial_of(case: Case, start: int, limit: int) -> Trial:
+        if (trial := known.get((case.name, start, limit))) is not None:
+            return trial
+        trial = (fuzz_broken if case.label == "broken" else fuzz_correct)(case, start, limit)
+        if options.rows:
+            append_trial(options.rows, trial)
+        cost = f"{trial.cpu_s:5.1f} s, {trial.seeds} seeds from {start}"
+        print(f"{case.name:<36}{trial.verdict:<9}{cost}", file=sys.stderr)
+        return trial
+
+    groups = (("broken", STARTS, options.seconds), ("correct", [1], options.seeds))
+    for label, starts, limit in groups:
         labelled = [case for case in cases if case.label == label]
         for start, case in product(options.starts or starts, labelled):
-            trial = known.get((case.name, start, limit))
-            if trial is None:
-                trial = fuzz(case, start, limit)
-                if options.rows:
-                    append_trial(options.rows, trial)
-                cost = f"{trial.cpu_s:5.1f} s, {trial.seeds} seeds from {start}"
-                print(f"{case.name:<36}{trial.verdict:<9}{cost}", file=sys.stderr)
-            yield trial
+            yield (trial := trial_of(case, start, limit))
+            if options.default and label == "broken" and not trial.decides_default:
+                yield trial_of(case, start, UNLIMITED)
 
 
 def main() -> int:

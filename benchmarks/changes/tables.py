@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from textwrap import shorten
 from typing import NamedTuple
 
-from benchmarks.changes.trials import Trial
+from benchmarks.changes.trials import DEFAULT_SEEDS, UNLIMITED, Trial
 
 SOON_S = 10
 SLOW_S = 3
@@ -39,7 +39,7 @@ def bugs_of(trials: Iterable[Trial]) -> list[Bug]:
     """Group the trials of the broken classes by class, with the hardest bug first."""
     groups: dict[tuple[str, str], list[Trial]] = {}
     for trial in sorted(trials, key=lambda trial: trial.start):
-        if trial.kind != "correct":
+        if trial.kind != "correct" and trial.limit != UNLIMITED:
             groups.setdefault((trial.name, trial.kind), []).append(trial)
     bugs = [Bug(name, kind, group) for (name, kind), group in groups.items()]
     return sorted(bugs, key=lambda bug: (bug.rate, bug.name))
@@ -57,11 +57,30 @@ def share_within(bugs: Sequence[Bug], seconds: float) -> float:
     return sum(trial.has_failed and trial.cpu_s <= seconds for trial in trials) / len(trials)
 
 
+def found_by_default(trials: Iterable[Trial]) -> dict[tuple[str, int], bool]:
+    """Say for each bug and start whether the default campaign finds it, if that is known."""
+    return {
+        (trial.name, trial.start): trial.has_failed and trial.seeds <= DEFAULT_SEEDS
+        for trial in trials
+        if trial.kind != "correct" and trial.decides_default
+    }
+
+
+def default_share(bugs: Sequence[Bug], found: Mapping[tuple[str, int], bool]) -> float | None:
+    """Return the share of default campaigns that find their bug, or None if some have not run."""
+    results = [found.get((trial.name, trial.start)) for bug in bugs for trial in bug.trials]
+    return None if None in results else results.count(True) / len(results)
+
+
 def summary(trials: Sequence[Trial], *, lists_all: bool = False) -> Iterator[str]:
     """Yield the shares, the slow bugs or all, and the verdicts of the correct classes."""
     if bugs := bugs_of(trials):
-        yield from _shares(bugs)
+        found = found_by_default(trials)
+        yield from _shares(bugs, found)
         yield from _rates([bug for bug in bugs if lists_all or bug.rate < 1 / SLOW_S])
+        for (name, start), is_found in sorted(found.items()):
+            if not is_found:
+                yield f"The default campaign from seed {start} misses `{name}`."
     for trial in trials:
         # This may be a fault of splitbrain's, which would flatter the figures.
         if trial.kind != "correct" and trial.verdict == "error":
@@ -74,7 +93,7 @@ def summary(trials: Sequence[Trial], *, lists_all: bool = False) -> Iterator[str
             yield f"* `{trial.name}` from seed {trial.start}: {trial.verdict}; {trial.why}"
 
 
-def _shares(bugs: Sequence[Bug]) -> Iterator[str]:
+def _shares(bugs: Sequence[Bug], found: Mapping[tuple[str, int], bool]) -> Iterator[str]:
     header = ["kind", "bugs", f"found within {SLOW_S} s", f"found within {SOON_S} s"]
     rows = [
         [
@@ -84,10 +103,12 @@ def _shares(bugs: Sequence[Bug]) -> Iterator[str]:
             f"**{_percent(share_within(group, SOON_S))}**",
             sum(bug.finds == len(bug.trials) for bug in group),
             sum(bug.finds == 0 for bug in group),
+            "not run" if (share := default_share(group, found)) is None else _percent(share),
         ]
         for kind, group in by_kind(bugs).items()
     ]
-    return _table([*header, "bugs found from every start", "from none"], rows)
+    header += ["bugs found from every start", "from none", "found by the default campaign"]
+    return _table(header, rows)
 
 
 def _rates(bugs: Sequence[Bug]) -> Iterator[str]:

@@ -22,15 +22,21 @@ from typing import Any, NamedTuple
 import splitbrain as sb
 from benchmarks.changes.cases import Case
 
+DEFAULT_SEEDS = 1000
+"""The number of seeds of a plain ``splitbrain fuzz CLASS``."""
+UNLIMITED = 0
+"""The ``limit`` of a broken class that runs those seeds, however long they take."""
+_ENDLESS_SEEDS = 100_000
 _FAILING = ("violated", "error")
 _POLL_S = 0.02
 # The kernel kills the process at its limit. A timer would not do: splitbrain's watchdog resets it.
 _CAMPAIGN = """
 import json, resource, sys
-search, settings, start, limit_s, out = json.loads(sys.argv[1])
-resource.setrlimit(resource.RLIMIT_CPU, (limit_s, limit_s))
+search, settings, start, seeds, limit_s, out = json.loads(sys.argv[1])
+if limit_s:
+    resource.setrlimit(resource.RLIMIT_CPU, (limit_s, limit_s))
 import splitbrain as sb
-sb.campaign(search, range(start, start + 100_000), stop_after=1, out=out, **settings)
+sb.campaign(search, range(start, start + seeds), stop_after=1, out=out, **settings)
 """
 
 
@@ -62,16 +68,22 @@ class Trial(NamedTuple):
         """Whether a seed violated a check or raised an exception."""
         return self.verdict in _FAILING
 
+    @property
+    def decides_default(self) -> bool:
+        """Whether it shows if the default campaign from its starting seed finds the bug."""
+        return self.has_failed or self.seeds >= DEFAULT_SEEDS or self.limit == UNLIMITED
+
 
 def fuzz_broken(case: Case, start: int, limit_s: int) -> Trial:
-    """Fuzz a broken class until a seed fails, or for ``limit_s`` of CPU time.
+    """Fuzz a broken class until a seed fails, or for ``limit_s`` of CPU time, or `UNLIMITED`.
 
     Raises:
         RuntimeError: If the campaign itself fails, which must not count as a miss.
     """
     with TemporaryDirectory() as folder:
         out, log = Path(folder, "campaign"), Path(folder, "log")
-        arguments = json.dumps([case.search, dict(case.settings), start, limit_s, str(out)])
+        count = DEFAULT_SEEDS if limit_s == UNLIMITED else _ENDLESS_SEEDS
+        arguments = json.dumps([case.search, dict(case.settings), start, count, limit_s, str(out)])
         command = [sys.executable, "-c", _CAMPAIGN, arguments]
         root = Path(__file__).parents[2]
         began_s = _cpu_s_of_children()
@@ -130,10 +142,10 @@ def fuzz_correct(case: Case, start: int, seeds: int) -> Trial:
 
 
 def read_trials(path: Path) -> list[Trial]:
-    """Read a file of trials. Of several with the same class and start, the last one counts."""
+    """Read a file of trials. Of those with one class, start and limit, the last one counts."""
     lines = path.read_text(encoding="utf-8").splitlines()
     trials = [Trial(**json.loads(line)) for line in lines]
-    return list({(trial.name, trial.start): trial for trial in trials}.values())
+    return list({(trial.name, trial.start, trial.limit): trial for trial in trials}.values())
 
 
 def append_trial(path: Path, trial: Trial) -> None:
