@@ -226,6 +226,11 @@ def as_owed(run: RunResult, spec: CheckSpec, name: str, result: Result) -> Resul
         why = describe_bad_luck(run, spec.id) or describe_endless_caller(run, name)
         return Evidence().lacks(NOT_OWED, f"{name} was not met: {why}") if why else result
     why = f"{name} had yet to be met when the run ended"
+    if run.calm is not None and run.calm.unawaited:
+        why += (
+            f", and waiting for {run.calm.unawaited} would take too many events; give the class a "
+            "shorter time, or the check a `bound`"
+        )
     return Evidence().undecided(UNMET, why)
 
 

@@ -33,6 +33,22 @@ def lacks_bound(entry: object) -> bool:
     return is_derived and isinstance(options, Mapping) and "bound" not in options
 
 
+def with_awaited_end(raw: Mapping[str, Any]) -> dict[str, Any]:
+    """Let the checks ``finally`` wait for the calm, in data whose duration we have chosen.
+
+    The user has not said by when the final state must be right, and our duration is no deadline.
+    """
+
+    def awaited(entry: Any) -> Any:
+        name, options = split_entry(entry)
+        if name != "finally" or not isinstance(options, Mapping):
+            return entry
+        return {name: {**options, "bound": options.get("bound", UNKNOWN_BOUND)}}
+
+    checks = listed_checks(raw)
+    return {**raw, "checks": [*map(awaited, checks)]} if checks else dict(raw)
+
+
 def without_bounds(raw: Mapping[str, Any], kept: Container[Any] = ()) -> dict[str, Any]:
     """Return data in which no check has a time bound, except for the entries that are ``kept``."""
     checks = [entry if entry in kept else without_bound(entry) for entry in listed_checks(raw)]

@@ -14,6 +14,7 @@ from splitbrain.scenarios.nemesis_auto.pacing import draw_load, shortened
 from splitbrain.scenarios.nemesis_auto.planner import Planner
 from splitbrain.scenarios.nemesis_auto.rules.hosts import host_faults, rewrite_crashes
 from splitbrain.scenarios.nemesis_auto.setup import Setup
+from splitbrain.scenarios.nemesis_auto.waits import with_waits
 from splitbrain.scenarios.reading.setting_paths import Raw
 from splitbrain.scenarios.runs.fitting_record import is_general_search
 from splitbrain.scenarios.traffic.spec import WorkItem
@@ -27,11 +28,15 @@ _RECORDED = ("nodes", "clocks", "node_parameters", "link")  # the load and the f
 
 
 class Drawn(NamedTuple):
-    """The ``sections`` that a seed replaces, the ``faults`` that it adds, and their ``names``."""
+    """The ``sections`` that a seed replaces, the ``faults`` that it adds, and their ``names``.
+
+    ``longer_us`` is the part of the seed's duration that it owes to waits.
+    """
 
     sections: Raw
     faults: Sequence[Fault]
     names: Sequence[str]
+    longer_us: int
 
 
 def draw_seed(setup: Setup) -> Drawn:
@@ -45,6 +50,8 @@ def draw_seed(setup: Setup) -> Drawn:
         load, _ = draw_load(replace(setup, profile=paused, rng=first_state))
     if profile.kind in ("plain", "quiet") and not profile.keeps_load:
         load = shortened(setup, load, line)
+    waiting = Planner(setup, load, line, setup.draw).fork("waits", faults)
+    load, line, faults, longer_us = with_waits(waiting)
     clocks: Raw = {}
     if not profile.is_storm:
         clocks, faults = host_faults(Planner(setup, load, line, setup.draw), faults)
@@ -64,9 +71,8 @@ def draw_seed(setup: Setup) -> Drawn:
     sections |= load.to_value()
     sections["time_scale"] = format_duration(setup.scale_us)
     sections["duration"] = format_duration(line.duration_us)
-    return Drawn(
-        sections, faults, [*names, *load.names] if profile.is_storm else [*load.names, *names]
-    )
+    names = [*names, *load.names] if profile.is_storm else [*load.names, *names]
+    return Drawn(sections, faults, names, longer_us)
 
 
 def _sparing_one_call(faults: Sequence[Fault], calls: Sequence[WorkItem]) -> list[Fault]:

@@ -53,7 +53,7 @@ _IDLE_WITHOUT_BOUND = 20  # time scales, which take the place of a deadline
 _IDLE_AFTER_DEADLINE = 4
 _NAMES = {"fast": "a very fast load", "sparse": "a sparse load", "idle": "an idle cluster"}
 _BURST_OPERATIONS = (400, 600)  # by default, at least half of them write
-_TIMEOUT_PER_GAP = 3.3  # the longest timeout that phi learns from one gap between heartbeats
+TIMEOUT_PER_GAP = 3.3  # the longest timeout that phi learns from one gap between heartbeats
 
 
 def draw_load(setup: Setup) -> Paced:
@@ -108,7 +108,7 @@ def _usual(setup: Setup, load: Load) -> Paced:
     faults_end_us = max(heal_us, scenario.last_planned_end_us)
     end_us = faults_end_us + max(quiet_us, needs.bound_us + tail_us)
     if needs.late_detection:
-        end_us += draw.time(_TIMEOUT_PER_GAP * faults_end_us)  # no gap outlasts the faults
+        end_us += draw.time(TIMEOUT_PER_GAP * faults_end_us)  # no gap outlasts the faults
     end_us = max(end_us, (load.last_us or 0) + quiet_us, min_duration_us, *load.calls_us)
     if may_vary(setup) and _must_stop_traffic(setup):
         # The user's own check may count on every operation that fits into the scenario's duration.

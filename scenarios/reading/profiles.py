@@ -12,7 +12,7 @@ This module only chooses. :mod:`splitbrain.scenarios.nemesis_auto` draws the loa
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Literal, NamedTuple, TypeVar
 
 from splitbrain.scenarios.checks.recovery.service_limits import is_raft
@@ -54,6 +54,8 @@ _TABLE = (
     _Row("burst", (8,), 20),
     _Row("quiet", (6,), 12),
 )
+# Plain and fault-free seeds at these positions wait for a class's own times, if it has any.
+_WAITING_POSITIONS, _WAITING_PERIOD = (0, 3), 7
 _SEARCH_OF_FAMILY = {Family.STORE: "store", Family.ANY: "store", Family.COMMIT: "commit"}
 
 # Each deck is dealt to consecutive environments, so a repetition is a weight.
@@ -90,6 +92,9 @@ class Profile:
         has_operator: Whether the drawn administrative operations are called.
         may_pin_clients: Whether each client may stay with one server, which may never serve it.
         fixed: The paths of the settings that an environment or a storm must leave as they are.
+        waiting_turn: The seed's number among those that wait for a class's own times, or None.
+        may_lengthen: Whether we chose the run's duration, so that it can have waits.
+        may_move_load: Whether we chose the times of its calls, so that these can follow a wait.
     """
 
     kind: Kind = "plain"
@@ -112,6 +117,9 @@ class Profile:
     has_operator: bool = True
     may_pin_clients: bool = False
     fixed: tuple[str, ...] = ()
+    waiting_turn: int | None = None
+    may_lengthen: bool = False
+    may_move_load: bool = False
 
     @property
     def is_storm(self) -> bool:
@@ -169,8 +177,31 @@ def profile_of(scenario: Scenario, seed: int) -> Profile:
                 return _storm(seed, card, fixed)
             if row.kind == "environment":
                 return _environment(scenario, seed, card + 1, fixed)
+            if row.kind == "fault-free":
+                return with_waits_allowed(scenario, Profile(row.kind, seed))
             return Profile(row.kind, seed)
-    return Profile("plain", seed)
+    return with_waits_allowed(scenario, Profile("plain", seed))
+
+
+def waiting_turn(seed: int) -> int | None:
+    """Return a seed's number among those that wait for a class's own times, if it is one."""
+    block, position = divmod(seed, _WAITING_PERIOD)
+    if position not in _WAITING_POSITIONS:
+        return None
+    return block * len(_WAITING_POSITIONS) + _WAITING_POSITIONS.index(position)
+
+
+def with_waits_allowed(scenario: Scenario, profile: Profile) -> Profile:
+    """Return a profile that says whether its seed waits, and which times a wait may change."""
+    fixed = fixed_paths(scenario)  # outside a search, the user has written all times
+    may_lengthen = fixed is not None and not any_overlap(["duration"], fixed)
+    load_paths = ["workload", "traffic.idle", "traffic.until"]
+    return replace(
+        profile,
+        waiting_turn=waiting_turn(profile.seed),
+        may_lengthen=may_lengthen,
+        may_move_load=may_lengthen and not any_overlap(load_paths, fixed or ()),
+    )
 
 
 def is_fault_free(seed: int) -> bool:

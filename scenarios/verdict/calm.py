@@ -7,7 +7,8 @@ client keeps asking until it is served, and then stops. Nodes that are down for 
 
 If a leader emerges at 8 s and lasts for ten time scales, the calm ends there and the run holds.
 Otherwise it lasts for `calm_length_us`, and only what is unmet then is violated. The idea is that
-of TigerBeetle's "Simulation Testing For Liveness" (2023).
+of TigerBeetle's "Simulation Testing For Liveness" (2023). The calm also outlasts the nodes'
+`slow_timers`.
 
 The calm is part of the run. It depends only on the scenario and the seed, so a replay, a shrunk
 scenario and a control all go through their own.
@@ -38,6 +39,7 @@ from splitbrain.scenarios.runs.result import CalmPeriod, RunResult
 from splitbrain.scenarios.traffic.running_callers import Callers
 from splitbrain.scenarios.verdict.experiment import Experiment, Outcome, is_violated
 from splitbrain.scenarios.verdict.simulator import Simulation, Simulator, begin_calm
+from splitbrain.scenarios.verdict.slow_timers import SlowTimers
 from splitbrain.sim.check.detector_timing import DETECTION_TIME
 from splitbrain.sim.check.result import Result, Unknown
 from splitbrain.sim.cluster.node import RunError
@@ -137,10 +139,13 @@ def _wait(simulation: Simulation, run: RunResult, awaited: tuple[CheckSpec, ...]
     scenario = replace(run.scenario, checks=awaited)
     backlog = [call for call in run.history if call.outcome is None]
     met_us: int | None = None  # since when all has been met
+    slow = SlowTimers(run.cluster, run.scenario.nodes, calm)
+    calm = run.calm = slow.extend(calm)
     # After the deadline we go on watching, so that a livelock cannot pass in one quiet moment.
     while run.end_us < calm.deadline_us + calm.length_us // 4:
         # Steps grow with the time spent, so a long calm is examined only a few dozen times.
-        step_us = min((run.end_us - calm.from_us) // 5, calm.length_us // 20)
+        longest_step_us = max(calm.length_us // 20, slow.due_us - run.end_us)
+        step_us = min((run.end_us - calm.from_us) // 5, longest_step_us)
         _simulate(simulation, run, max(1, step_us // calm.scale_us) * calm.scale_us)
         # A queue that is still being worked off is making progress.
         served_us = max((c.completed_us or 0 for c in backlog if has_succeeded(c)), default=0)
@@ -158,6 +163,10 @@ def _wait(simulation: Simulation, run: RunResult, awaited: tuple[CheckSpec, ...]
         has_stayed = met_us is not None and run.end_us - met_us >= _SCALES_TO_STAY * calm.scale_us
         if has_stayed and run.end_us <= calm.deadline_us:
             return
+        if not is_met and run.end_us <= calm.deadline_us:
+            calm = run.calm = slow.extend(calm)
+            if calm.unawaited:
+                return
 
 
 def _simulate(simulation: Simulation, run: RunResult, step_us: int) -> None:

@@ -25,10 +25,18 @@ from splitbrain.sim.testing.input_log import InputLog
 from splitbrain.sim.testing.machine_base import MachineBase, TracedExample
 from splitbrain.sim.testing.machine_base import step_invariant as step_invariant
 from splitbrain.sim.testing.reached_timers import note_reached_timers
+from splitbrain.sim.testing.waits import waits_ms
 from splitbrain.sim.topology.topology import Topology
 from splitbrain.sim.units import format_duration
 
 T = TypeVar("T")
+
+_LONGEST_USUAL_MS = 500
+_USUAL_WAITS_MS = st.integers(1, _LONGEST_USUAL_MS)
+
+
+def _waits_ms(machine: ClusterMachine) -> st.SearchStrategy[int]:
+    return waits_ms(_USUAL_WAITS_MS, _LONGEST_USUAL_MS, machine.cluster, machine.nodes)
 
 
 class ClusterMachine(MachineBase):
@@ -38,8 +46,10 @@ class ClusterMachine(MachineBase):
     also provides the clients and the checks.
 
     Its built-in rules advance time, crash and recover nodes, and create and heal partitions. Time
-    advances in a quarter of the steps or more, by up to 500 ms, unless a subclass overrides
-    :meth:`pass_time`. pytest's summary names the timers that never expired in any example.
+    advances in a quarter of the steps or more, unless a subclass overrides :meth:`pass_time`. A
+    step takes up to 500 ms, or outlasts a pending timer. If the class reads the clock, it may also
+    outlast a duration among its parameters, or take up to an hour. A wait that would take thousands
+    of events is left out, and pytest's summary names the timers that never expired in any example.
 
     The cluster boots after your ``@initialize()`` rules, so they can draw the parameters that
     :meth:`process` needs. It boots earlier if one of them uses it, unless you override
@@ -149,7 +159,7 @@ class ClusterMachine(MachineBase):
         for node in self.nodes:
             cluster.add(node, self.process(node, self.nodes))
 
-    @rule(ms=st.integers(1, 500))
+    @rule(ms=st.runner().flatmap(_waits_ms))
     def pass_time(self, ms: int) -> None:
         """Run the cluster for ``ms`` milliseconds of simulated time."""
         self.__apply(lambda cluster: cluster.run_until(cluster.now + ms * MS))

@@ -195,6 +195,13 @@ def _some_escape(plan: Planner) -> int:
 # -- speed ----------------------------------------------------------------------------------------
 
 
+def pause_after_message(plan: Planner, when: When) -> None:
+    """Pause the next node to get some type of message, which may have told it that it leads."""
+    if types := _message_types(plan):
+        event = f.Trigger("receives", plan.draw.choice(types), f.node_targets(plan.nodes))
+        plan.pause(when.after(event), (TRIGGER,))
+
+
 @rule("early timers", share=0.8)
 def early_timers(plan: Planner) -> None:
     """Fire the next timer of a random node, or the one after it."""

@@ -66,6 +66,10 @@ class RunHung(RunError):
     """A run hangs: a handler does not return, or simulated time no longer advances."""
 
 
+class Runaway(RunHung):
+    """A trial run has used up its budget of events."""
+
+
 class SourceLine(NamedTuple):
     """A line of code. ``file`` is relative to its import root, so it is the same everywhere."""
 

@@ -205,6 +205,7 @@ def close_quietly() -> None:
 
 
 def _explain(error: BaseException, *, show: bool) -> int:
+    from splitbrain._runtime.error_attribution import Runaway
     from splitbrain.sim.programs.lifecycle import CannotRun
 
     for cause in (error, error.__cause__):
@@ -215,6 +216,9 @@ def _explain(error: BaseException, *, show: bool) -> int:
             return USAGE
     if isinstance(error, RunStopped):
         return _report_run_error(error, show=show)
+    if isinstance(error, Runaway):
+        echo(f"splitbrain: {error}", err=True)
+        return INTERNAL
     if _is_input_error(error):
         text = str(error)
         echo(text if _has_location(text) else f"splitbrain: {text}", err=True)

@@ -438,6 +438,9 @@ def not_tried_lines(summary: Summary, *, is_brief: bool = False) -> Iterator[str
         yield f"not tried: {what} faults{advice}"
     if summary.get("auto_nemesis", {}).get("no_permanent_crash") and not summary["failures"]:
         yield f"not tried: {NO_PERMANENT_CRASH}"
+    if not summary["failures"]:
+        for wait in summary.get("auto_nemesis", {}).get("times_not_tried", ()):
+            yield f"not tried: {wait}"
     where = summary.get("auto_nemesis", {}).get("no_early_timers")
     if where and not (summary["failures"] or "episodes" in summary):
         advice = _HOW_TO_ALLOW_EARLY_TIMERS[where]

@@ -12,7 +12,6 @@ from __future__ import annotations
 from contextlib import suppress
 from copy import deepcopy
 from dataclasses import replace
-from random import Random
 from typing import NamedTuple
 
 from hypothesis import strategies as st
@@ -22,6 +21,7 @@ from splitbrain.scenarios.checks.user_defined.own_liveness import NO_PERMANENT_C
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.nemesis_auto.generator import (
     AutoSettings,
+    Generated,
     auto_settings,
     lacks_permanent_crash,
 )
@@ -34,25 +34,27 @@ from splitbrain.sim.units import format_duration, parse_duration
 from splitbrain.testing.local_code import load
 
 
-class _Generated(NamedTuple):
+class _Latest(NamedTuple):
     """What the generator last produced, and from which inputs. Shrinking repeats these."""
 
     settings: AutoSettings | None
     seed: int
-    raw: Raw
+    generated: Generated
 
 
 class AutoFaults:
     """Adds faults that end by ``until_us`` to the examples of one strategy.
 
-    ``last_call_us`` is the latest time of a scripted call, or 0 if that is unknown.
+    ``last_call_us`` is the latest time of a scripted call, or 0 if that is unknown. With
+    ``may_lengthen``, some examples wait for the class's own times, and so end later.
     """
 
-    def __init__(self, *, until_us: int, last_call_us: int) -> None:
+    def __init__(self, *, until_us: int, last_call_us: int, may_lengthen: bool) -> None:
+        self._may_lengthen = may_lengthen
         self._until_us, self._last_call_us = until_us, last_call_us
         self._scenarios: dict[str, Scenario] = {}  # by the repr of their data
         self._settings: dict[int, AutoSettings] = {}  # by the id of an entry of `_scenarios`
-        self._latest = _Generated(None, 0, {})
+        self._latest = _Latest(None, 0, Generated({}, 0))
 
     def with_assumed_link(self, raw: Raw) -> Raw:
         """Remove the loss and the latency that the assumptions rule out from a default link."""
@@ -73,21 +75,20 @@ class AutoFaults:
         if lacks_permanent_crash(settings.scenario):
             record_not_tried(NO_PERMANENT_CRASH)
         if self._latest.settings is not settings or self._latest.seed != seed:
-            fresh = settings.generate(Random(seed))
-            self._latest = _Generated(settings, seed, fresh)
-        generated = deepcopy(self._latest.raw)  # the test may change its example
-        faults = [
-            fault for fault in generated["faults"] if self._ends_in_time(fault) and draw_keep(draw)
-        ]
+            fresh = settings.generate(seed, may_lengthen=self._may_lengthen)
+            self._latest = _Latest(settings, seed, fresh)
+        generated, longer_us = deepcopy(self._latest.generated)  # the test may change its example
+        until_us = self._until_us + longer_us
+        in_time = (fault for fault in generated["faults"] if _end_us(fault) <= until_us)
+        faults = [fault for fault in in_time if draw_keep(draw)]
+        if longer_us:
+            raw = {**raw, "duration": format_duration(parse_duration(raw["duration"]) + longer_us)}
         if "clocks" in generated and draw_keep(draw):
             raw = {**raw, "clocks": generated["clocks"]}
         link = raw["link"]
         if link_mapping(generated["link"]).get("fifo"):
             link = {**link_mapping(link), "fifo": True}
         return {**raw, "link": link, "faults": [*raw["faults"], *faults]}
-
-    def _ends_in_time(self, fault: Raw) -> bool:
-        return parse_duration(fault.get("until", fault["at"])) <= self._until_us
 
     def _settings_for(self, raw: Raw) -> AutoSettings:
         base = self._base(raw)
@@ -114,6 +115,10 @@ class AutoFaults:
         if (key := repr(raw)) not in self._scenarios:
             self._scenarios[key] = load(raw)
         return self._scenarios[key]
+
+
+def _end_us(fault: Raw) -> int:
+    return parse_duration(fault.get("until", fault["at"]))
 
 
 def _without(section: Raw, key: str) -> Raw:

@@ -24,6 +24,7 @@ from splitbrain.sim.cluster.roles import nodes_with_role
 from splitbrain.sim.explore.shrink import ddmin
 from splitbrain.sim.testing import hypothesis_internals as internals
 from splitbrain.sim.testing.machine_base import MachineBase, TracedExample
+from splitbrain.sim.testing.waits import waits_ms
 from splitbrain.testing.assertions import assert_and_count
 from splitbrain.testing.examples import outside_deadline, run_example
 from splitbrain.testing.local_code import load
@@ -52,14 +53,20 @@ def _victims(machine: ScenarioMachine) -> st.SearchStrategy[NodeId]:
 
 
 @cache
-def _waits_ms(time_scale_us: int) -> st.SearchStrategy[int]:
+def _usual_waits_ms(time_scale_us: int) -> st.SearchStrategy[int]:
     scaled_ms = (max(1, int(time_scale_us * scales) // MS) for scales in _WAIT_SCALES)
     return st.sampled_from(sorted({*_SHORT_WAITS_MS, *scaled_ms}))
 
 
+def _waits_ms(machine: ScenarioMachine) -> st.SearchStrategy[int]:
+    scale_us = machine.time_scale_us
+    longest_ms = max(1, int(scale_us * max(_WAIT_SCALES)) // MS)
+    return waits_ms(_usual_waits_ms(scale_us), longest_ms, machine.cluster, machine.nodes)
+
+
 _VICTIMS = st.runner().flatmap(_victims)
 _CRASHED = st.runner().flatmap(lambda machine: st.sampled_from(list(machine._crashes)))
-_WAITS_MS = st.runner().flatmap(lambda machine: _waits_ms(machine.time_scale_us))
+_WAITS_MS = st.runner().flatmap(_waits_ms)
 
 
 class ScenarioMachine(MachineBase):
@@ -194,7 +201,10 @@ class ScenarioMachine(MachineBase):
 
     @rule(ms=_WAITS_MS)
     def pass_time(self, ms: int) -> None:
-        """Run the cluster for ``ms`` milliseconds. Hypothesis draws up to four time scales."""
+        """Run the cluster for ``ms`` milliseconds.
+
+        Hypothesis draws up to four time scales, or a wait that outlasts a longer time of the class.
+        """
         cluster = self.__run.cluster
         cluster.run_until(cluster.now + ms * MS)
         self._raise_invariant_failure()

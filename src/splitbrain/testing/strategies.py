@@ -66,7 +66,8 @@ def scenarios(*subject: Argument[Subject], **keys: Any) -> st.SearchStrategy[Raw
             With a scenario, they override its keys. The loss of ``link=networks()`` ends with the
             faults.
 
-            With a protocol, ``nodes`` defaults to 3 and ``duration`` to 10 s. The default
+            With a protocol, ``nodes`` defaults to 3 and ``duration`` to 10 s, which some examples
+            exceed in order to wait for the class's own timers and durations. The default
             ``faults`` are those of ``nemesis: auto``, and end by the middle of the run; to have
             them in addition to your own, pass ``nemesis="auto"``. The default ``link`` has the
             latencies and losses of ``networks()``, as far as the protocol's assumptions allow them.

@@ -2,7 +2,6 @@
 
 import json
 from dataclasses import replace
-from random import Random
 
 import pytest
 from hypothesis import given, settings
@@ -470,7 +469,7 @@ def test_a_seed_is_an_ordinary_scenario_that_needs_no_pilot(monkeypatch):
 @pytest.mark.moderate
 def test_generator_depends_only_on_its_random_stream():
     first, second = (auto_settings(from_value(raw())) for _ in range(2))
-    assert first.generate(Random(1)) == second.generate(Random(1)) != first.generate(Random(2))
+    assert first.generate(1) == second.generate(1) != first.generate(2)
 
 
 def test_removing_the_nemesis_in_python_removes_the_faults():

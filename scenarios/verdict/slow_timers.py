@@ -1,0 +1,74 @@
+"""Extends a calm until the nodes' slow timers have fired, within a budget of events.
+
+Suppose that replicas repair each other every five minutes, and that they still differ when a calm
+begins. A calm of one minute would convict a correct class. So the deadline moves to half a calm
+after that timer. One round of repair may not be enough, so it moves again each time, for up to
+twenty rounds, as long as that is cheap.
+
+The nodes' heartbeats may make even the first round too costly. The calm then ends before its
+deadline, and what is unmet is inconclusive.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from splitbrain.protocols.values import MINUTE, NodeId
+from splitbrain.scenarios.runs.result import CalmPeriod
+from splitbrain.sim.cluster import Cluster
+from splitbrain.sim.cluster.own_times import MAX_WAITING_EVENTS, pending_times
+
+_ROUNDS = 20
+_EVENTS_FOR_FURTHER_ROUNDS = MAX_WAITING_EVENTS // 4  # each real violation pays for these
+_LONGEST_ROUND_US = 60 * MINUTE  # or a backoff that keeps doubling would be followed for ever
+
+
+class SlowTimers:
+    """Watches the timers of one calm.
+
+    Attributes:
+        due_us: When the slow timer fires that the calm is waiting for, or 0 if there is none.
+    """
+
+    def __init__(self, cluster: Cluster, nodes: Iterable[NodeId], calm: CalmPeriod) -> None:
+        self._cluster, self._nodes = cluster, frozenset(nodes)
+        self._usual_deadline_us = calm.deadline_us
+        self._events_before = cluster.engine.events_processed
+        self._awaited: list[str] = []  # the timers that were granted a first round
+        self.due_us, self._reason = 0, ""
+
+    def extend(self, calm: CalmPeriod) -> CalmPeriod:
+        """Return a calm with a later deadline, or one that is to end, as the timers require."""
+        now_us, margin_us = self._cluster.now, calm.length_us // 2
+        nodes = (node for name, node in self._cluster.nodes.items() if name in self._nodes)
+        for time in sorted(pending_times(nodes), reverse=True):
+            if calm.from_us + _ROUNDS * time.us <= self._usual_deadline_us:
+                break  # the usual calm has enough rounds of this timer, and of the shorter ones
+            wanted_us = now_us + time.us + margin_us
+            if wanted_us <= calm.deadline_us:
+                break
+            if time.source in self._awaited:
+                last_us = calm.from_us + _ROUNDS * min(time.us, _LONGEST_ROUND_US)
+                is_last_chance = calm.deadline_us - now_us <= margin_us
+                is_cheap = self._events_until(wanted_us, calm) <= _EVENTS_FOR_FURTHER_ROUNDS
+                if not (is_last_chance and is_cheap and wanted_us <= last_us):
+                    continue
+            else:
+                self._awaited.append(time.source)
+            self.due_us, self._reason = now_us + time.us, time.source
+            calm = calm._replace(deadline_us=wanted_us)
+        return calm._replace(unawaited=self._reason) if self._is_over_budget(calm) else calm
+
+    def _is_over_budget(self, calm: CalmPeriod) -> bool:
+        now_us = self._cluster.now
+        # Twice the usual calm is affordable however many nodes there are.
+        is_long = calm.deadline_us > self._usual_deadline_us + calm.length_us
+        if not (is_long and self._usual_deadline_us <= now_us < self.due_us):
+            return False
+        return self._events_until(calm.deadline_us, calm) > MAX_WAITING_EVENTS
+
+    def _events_until(self, until_us: int, calm: CalmPeriod) -> int:
+        """Estimate the events after the usual deadline, from their rate so far."""
+        events = self._cluster.engine.events_processed - self._events_before
+        elapsed_us = max(1, self._cluster.now - calm.from_us)
+        return events * (until_us - self._usual_deadline_us) // elapsed_us
