@@ -30,10 +30,10 @@ from splitbrain.scenarios.traffic.declared_callers import callers_in, own_fields
 from splitbrain.scenarios.traffic.drawn_arguments import (
     LARGE_NUMBERS,
     LONG_TEXT,
-    PAYLOADS,
     TIME_UNITS,
+    is_listed,
 )
-from splitbrain.scenarios.traffic.drawn_calls import invoked_in, numbers_near_state
+from splitbrain.scenarios.traffic.drawn_calls import found_payloads, invoked_in, numbers_near_state
 from splitbrain.scenarios.traffic.generators import AnnotationGenerator
 from splitbrain.scenarios.traffic.spec import Traffic
 from splitbrain.scenarios.traffic.workload import call_of, operation_class
@@ -50,7 +50,7 @@ def describe_guessed_payload(kinds: Kinds, payloads: Collection[str]) -> str:
     """Ask for the declaration of a payload that only a pilot has found; empty if there is none."""
     for operation in invoked_in(kinds) if payloads else ():
         for name, hint in field_types(operation).items():
-            if name in payloads and not is_declared(hint):
+            if is_listed(operation, name, payloads) and not is_declared(hint):
                 return (
                     f"two calls of {operation.__name__} with the same `{name}` break a property, "
                     "so no two had the same. If no two calls are alike, write "
@@ -83,7 +83,9 @@ def argument_notes(scenario: Scenario, history: Sequence[OperationRecord]) -> li
         for name, default in own_fields(cls).items():
             value = getattr(record, name)
             # A payload counts upwards, and may meet a number of the state by chance.
-            large = LARGE_NUMBERS if name in PAYLOADS else (*LARGE_NUMBERS, *near_state)
+            is_payload = PAYLOAD in resolve(field_types(cls)[name])[1]
+            is_counted = is_payload or is_listed(cls, name, found_payloads(scenario.raw))
+            large = LARGE_NUMBERS if is_counted else (*LARGE_NUMBERS, *near_state)
             line = _narrowed(
                 field_types(cls)[name], value, () if name.endswith(TIME_UNITS) else large
             )

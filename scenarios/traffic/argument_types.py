@@ -19,6 +19,7 @@ from splitbrain.protocols.values import KEY, PAYLOAD, Map
 from splitbrain.scenarios.traffic.node_annotations import Node, hints_with_nodes
 
 UNIONS = (Union, UnionType)
+_MAX_NESTING = 12  # a generic record may contain ever larger types
 _SEQUENCES = (list, abc.Sequence, abc.Collection, abc.Iterable)
 _TESTS: dict[str, Callable[[Any, Any], object]] = {
     "gt": operator.gt,
@@ -139,7 +140,18 @@ def is_open(annotation: Any) -> bool:
 
 def is_declared(annotation: Any) -> bool:
     """Return whether an annotation says if calls may share a value."""
-    return any(one in (KEY, PAYLOAD) for one in resolve(annotation)[1])
+    return KEY in resolve(annotation)[1] or has_payload(annotation)
+
+
+def has_payload(annotation: Any, outer: tuple[Any, ...] = ()) -> bool:
+    """Return whether a type is declared a payload, or any part of it is, such as a record's id."""
+    form, metadata = resolve(annotation)
+    if PAYLOAD in metadata:
+        return True
+    if form in outer or get_origin(form) is Literal or len(outer) > _MAX_NESTING:
+        return False
+    parts = field_types(form).values() if record_class(form) else get_args(form)
+    return any(has_payload(part, (*outer, form)) for part in parts)
 
 
 def spell(annotation: Any) -> str:

@@ -3,7 +3,7 @@
 Suppose that a class handles ``Put(key: str, value: str)``. Two calls conflict only if they have the
 same key, so most values come from a pool of three. But a property such as "nothing is delivered
 twice" tells calls apart by their values, as the papers do, so no two calls have the same *payload*.
-An argument is one if its annotation, its name in `PAYLOADS` or a pilot says so.
+An argument is one if its annotation or a pilot says so, whatever its name.
 
 Any other value of the type is legal too, so some are *unusual*: 0, negative, empty or large.
 """
@@ -46,11 +46,6 @@ from splitbrain.scenarios.traffic.node_annotations import Node
 from splitbrain.sim.units import format_duration
 from splitbrain.sim.validation import FieldError
 
-PAYLOADS = (
-    *("value", "proposal", "command", "cmd", "entry", "item", "data", "body", "content"),
-    *("payload", "text", "message", "msg", "id", "tx"),
-)
-"""The names of the arguments that differ in every call, unless several operations have them."""
 TIME_UNITS = ("_ns", "_us", "_ms", "_s", "_seconds")
 LARGE_NUMBERS = (100, 1_000, 65_536)  # a handler may well loop that often
 LONG_TEXT, LONG_COLLECTION = 100, 10
@@ -70,7 +65,7 @@ class _Field(NamedTuple):
     name: str
     default: Any
     depth: int
-    is_payload: bool | None  # None leaves that to the name, also in the fields of a record
+    is_payload: bool | None  # None if nothing declares it; the fields of a record inherit it
     is_time: bool
     metadata: tuple[object, ...] = ()
 
@@ -98,8 +93,7 @@ class ArgumentSampler:
 
     Attributes:
         scale_us: The size of a typical duration.
-        shared: The names of the arguments that several operations have.
-        payloads: The names of further arguments that differ in every call.
+        payloads: Undeclared arguments that differ in every call; see `is_listed`.
         repeats_strings: Whether strings come from a small pool. Numbers always do.
         varies_defaults: Whether an argument with a default may get another value.
         unusual_share: The probability that a number, a string or a collection is unusual.
@@ -110,7 +104,6 @@ class ArgumentSampler:
     rng: Random
     nodes: Sequence[NodeId]
     scale_us: int
-    shared: Collection[str] = ()
     payloads: Collection[str] = ()
     repeats_strings: bool = False
     varies_defaults: bool = False
@@ -134,10 +127,10 @@ class ArgumentSampler:
     def is_payload(self, cls: type, name: str) -> bool:
         """Return whether an argument differs in every call."""
         metadata = resolve(field_types(cls)[name])[1]
-        return self._is_unique(_declared(self._field(cls, name, 0, None), metadata))
+        return bool(_declared(self._field(cls, name, 0, None), metadata).is_payload)
 
     def _field(self, cls: type, name: str, depth: int, is_payload: bool | None) -> _Field:
-        if depth == 0 and name in self.payloads:
+        if depth == 0 and is_listed(cls, name, self.payloads):
             is_payload = True
         default = record_fields(cls)[name]
         return _Field(cls, name, default, depth, is_payload, name.endswith(TIME_UNITS))
@@ -278,19 +271,14 @@ class ArgumentSampler:
 
     def _rank(self, field: _Field, *, may_repeat: bool) -> int:
         """Choose among the usual values, counting from 1."""
-        if (may_repeat or field.is_payload is False) and not self._is_unique(field):
+        if field.is_payload is False or (may_repeat and not field.is_payload):
             return self.rng.randrange(1, _POOL + 1)
         self.unique_values += 1
         return self.unique_values
 
-    def _is_unique(self, field: _Field) -> bool:
-        if field.is_payload is None:
-            return field.name in PAYLOADS and field.name not in self.shared
-        return field.is_payload
-
     def _take(self, value: object, field: _Field) -> bool:
         """Return whether a field may have a value, which a payload then cannot have again."""
-        if not self._is_unique(field):
+        if not field.is_payload:
             return True
         is_new = value not in self._taken
         self._taken.add(value)
@@ -338,6 +326,16 @@ class _Steps(NamedTuple):
             count = max(1, self.last - self.first + 1)
             step = self.last - (step % count if math.isfinite(count) else step)
         return self.size * step
+
+
+def argument_path(operation: type, name: str) -> str:
+    """Name an argument of one operation, as in ``Say.line``."""
+    return f"{operation.__name__}.{name}"
+
+
+def is_listed(operation: type, name: str, listed: Collection[str]) -> bool:
+    """Return whether a list has an argument's path, or its name, which means any operation's."""
+    return name in listed or argument_path(operation, name) in listed
 
 
 def numbers_near(state: object) -> list[int]:

@@ -7,7 +7,6 @@ burst matters most, since single-decree consensus is over once a value is chosen
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
 from copy import copy
 from dataclasses import replace
@@ -17,8 +16,14 @@ from typing import Any, NamedTuple
 
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
+from splitbrain.scenarios.process.class_loading import is_bundled_protocol
 from splitbrain.scenarios.process.node_kinds import Kinds
-from splitbrain.scenarios.traffic.argument_types import field_types, is_declared, is_open
+from splitbrain.scenarios.traffic.argument_types import (
+    field_types,
+    has_payload,
+    is_declared,
+    is_open,
+)
 from splitbrain.scenarios.traffic.declared_callers import (
     caller_classes,
     draw_pace,
@@ -26,9 +31,9 @@ from splitbrain.scenarios.traffic.declared_callers import (
     own_fields,
 )
 from splitbrain.scenarios.traffic.drawn_arguments import (
-    PAYLOADS,
     TIME_UNITS,
     ArgumentSampler,
+    argument_path,
     numbers_near,
 )
 from splitbrain.scenarios.traffic.earlier_results import NEW
@@ -100,7 +105,6 @@ def draw_calls(
         rng,
         _nodes(kinds),
         round(scale_us),
-        shared=shared_arguments(kinds),
         payloads=payloads,
         repeats_strings=rng.random() < 0.6,
         varies_defaults=rng.random() < 0.6,
@@ -159,12 +163,6 @@ def found_payloads(raw: Mapping[str, Any]) -> Collection[str]:
     return payloads
 
 
-def shared_arguments(kinds: Kinds) -> list[str]:
-    """Return the names of the arguments that several operations have."""
-    uses = Counter(name for operation in invoked_in(kinds) for name in own_fields(operation))
-    return [name for name, count in uses.items() if count > 1]
-
-
 def numbers_near_state(kinds: Kinds) -> list[int]:
     """Return the numbers around those that the nodes begin with, and their modules' constants."""
     states = []
@@ -183,7 +181,7 @@ def _with_reuse(
     for name, value in call.item.arguments.items():
         may_reuse = value is not None and is_open(hints[name]) and not name.endswith(TIME_UNITS)
         if may_reuse and rng.random() < 0.7:
-            is_payload = sampler.is_payload(operation, name)
+            is_payload = sampler.is_payload(operation, name) or has_payload(hints[name])
             reuse[name] = NEW if is_payload else rng.choice((1, 1, 1, 2, 3))
     if not reuse:
         return call
@@ -193,8 +191,7 @@ def _with_reuse(
 
 def repeating_calls(kinds: Kinds, scale_us: int, repeated: Collection[str]) -> list[Entry]:
     """Call each operation five times, one call at a time, with only two values of ``repeated``."""
-    sampler = ArgumentSampler(Random(0), _nodes(kinds), scale_us, shared=shared_arguments(kinds))
-    sampler.payloads = possible_payloads(kinds)
+    sampler = ArgumentSampler(Random(0), _nodes(kinds), scale_us, payloads=possible_payloads(kinds))
     entries: list[Entry] = []
     for operation in invoked_in(kinds):
         nodes, first = nodes_handling(kinds, operation), len(entries)
@@ -203,20 +200,20 @@ def repeating_calls(kinds: Kinds, scale_us: int, repeated: Collection[str]) -> l
             at_us = (len(entries) + 2) * scale_us
             entries.append(_draw_call(sampler, operation, nodes[node % len(nodes)], at_us).entry)
             for name, value in entries[first + original].get("with", {}).items():
-                if name in repeated:
+                if argument_path(operation, name) in repeated:
                     entries[-1]["with"][name] = value
     return entries
 
 
 def possible_payloads(kinds: Kinds) -> list[str]:
-    """Return the arguments that might be payloads, although neither name nor annotation says so."""
-    excluded = {"key", *PAYLOADS, *shared_arguments(kinds)}
+    """Return the paths of the arguments that might be payloads, although nothing declares it."""
     return [
-        name
+        argument_path(operation, name)
         for operation in invoked_in(kinds)
+        if not is_bundled_protocol(operation)  # it declares all its payloads
         for name, hint in field_types(operation).items()
         if name in own_fields(operation) and is_open(hint) and not is_declared(hint)
-        if name not in excluded and not name.endswith(TIME_UNITS)
+        if not name.endswith(TIME_UNITS)
     ]
 
 

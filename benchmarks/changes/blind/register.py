@@ -12,7 +12,7 @@ PhaseId = tuple[int, int]  # incarnation, count
 
 @sb.operation
 class Write:
-    value: str
+    value: sb.Payload[str]
 
 
 @sb.operation

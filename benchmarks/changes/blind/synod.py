@@ -10,7 +10,7 @@ Proposal = tuple[Ballot, str]
 
 @sb.operation
 class Propose:
-    value: str
+    value: sb.Payload[str]
 
 
 @sb.message

@@ -17,7 +17,7 @@ Log = tuple[str, ...]
 
 @sb.operation
 class Submit:
-    value: str
+    value: sb.Payload[str]
 
 
 @sb.message

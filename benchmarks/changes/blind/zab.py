@@ -13,7 +13,7 @@ Zxid = tuple[int, int]  # epoch, position
 
 @sb.operation
 class Broadcast:
-    value: str
+    value: sb.Payload[str]
 
 
 @sb.message

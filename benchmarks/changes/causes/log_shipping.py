@@ -8,7 +8,7 @@ class Write:
     """Set a key at the primary."""
 
     key: str
-    value: str
+    value: sb.Payload[str]
 
 
 @sb.message

@@ -14,7 +14,7 @@ LetterId = tuple[sb.NodeId, sb.NodeId, int]
 @sb.operation
 class Send:
     to: sb.NodeId
-    body: bytes
+    body: sb.Payload[bytes]
 
 
 @sb.message

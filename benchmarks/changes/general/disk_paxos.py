@@ -12,7 +12,7 @@ Ballot = tuple[int, sb.NodeId]
 
 @sb.operation
 class Propose:
-    value: bytes
+    value: sb.Payload[bytes]
 
 
 @sb.message

@@ -18,7 +18,7 @@ class Access(enum.Enum):
 @sb.operation
 class Touch:
     access: Access
-    value: int
+    value: sb.Payload[int]
 
 
 @sb.message

@@ -16,7 +16,7 @@ CastId = tuple[sb.NodeId, int]
 @sb.message
 class Payload:
     topic: str
-    data: tuple[int, bytes]
+    data: sb.Payload[tuple[int, bytes]]
 
 
 @sb.operation
