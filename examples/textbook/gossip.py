@@ -12,7 +12,7 @@ import splitbrain as sb
 
 @sb.operation
 class Publish:
-    rumor: str
+    rumor: sb.Payload[str]
 
 
 @sb.message

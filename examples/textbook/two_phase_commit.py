@@ -12,7 +12,7 @@ START, YES, COMMIT, ABORT = "start", "yes", "commit", "abort"  # log records
 
 @sb.operation
 class Begin:
-    tx: str  # unique
+    tx: sb.Payload[str]  # unique
 
 
 @sb.message

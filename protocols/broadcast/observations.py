@@ -5,13 +5,14 @@ from __future__ import annotations
 from typing import Any
 
 from splitbrain.protocols.api import NodeId, observation, operation
+from splitbrain.protocols.values import Payload
 
 
 @operation
 class Broadcast:
     """Send ``text`` to all nodes, this one included."""
 
-    text: str
+    text: Payload[str]
 
 
 @observation

@@ -49,6 +49,7 @@ from splitbrain.protocols.client import ok
 from splitbrain.protocols.contract import contract
 from splitbrain.protocols.replication.register import Get, GetOk, Put, PutOk
 from splitbrain.protocols.round_trips import RoundTrips
+from splitbrain.protocols.values import Payload
 
 __all__ = [
     "Accept",
@@ -92,7 +93,7 @@ Vote = tuple[Ballot, Proposal]
 class Propose:
     """Propose ``value``. Returns the chosen value, which may be a different one."""
 
-    value: Any
+    value: Payload[Any]
 
 
 @message

@@ -9,6 +9,7 @@ from typing import Any
 
 from splitbrain.protocols.api import Map, NodeId, message, observation, operation, timer
 from splitbrain.protocols.dissemination.entries import Entry, Stamp
+from splitbrain.protocols.values import Payload
 
 
 @message
@@ -60,7 +61,7 @@ class Put:
     """A client writes ``value`` under ``key``. The value must be immutable."""
 
     key: str
-    value: Any
+    value: Payload[Any]
 
 
 @operation

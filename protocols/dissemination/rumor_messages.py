@@ -6,6 +6,7 @@ Demers et al., Xerox CSL-89-1, §1.4; used by :mod:`splitbrain.protocols.dissemi
 from __future__ import annotations
 
 from splitbrain.protocols.api import message, observation, operation, timer
+from splitbrain.protocols.values import Payload
 
 
 @message
@@ -88,7 +89,7 @@ class Publish:
         rumor: The rumor's text, which also identifies it.
     """
 
-    rumor: str
+    rumor: Payload[str]
 
 
 @observation

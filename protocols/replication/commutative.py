@@ -42,6 +42,7 @@ from splitbrain.protocols.replication.acknowledged import (
 from splitbrain.protocols.replication.convergent import Add, Read
 from splitbrain.protocols.replication.text import Text
 from splitbrain.protocols.step import inner_context
+from splitbrain.protocols.values import Payload
 
 Kind = Literal["counter", "text"]
 INITIAL_STATES: Mapping[str, Any] = {"counter": 0, "text": Text()}
@@ -51,7 +52,7 @@ INITIAL_STATES: Mapping[str, Any] = {"counter": 0, "text": Text()}
 class Insert:
     """Insert ``text`` at index ``at``, or at the end if ``at`` is None or out of range."""
 
-    text: str
+    text: Payload[str]
     at: int | None = None
 
 

@@ -23,14 +23,19 @@ from splitbrain.sim.programs.lifecycle import ProgramNode
 
 
 def emitted_values(processes: Iterable[type]) -> Iterator[type]:
-    """Yield each dataclass, named tuple and struct that the code of ``processes`` can reach."""
+    """Return each dataclass, named tuple and struct that the code of ``processes`` can reach."""
+    reached = reachable_from(processes)
+    return (one for one in reached if isinstance(one, type) and is_value_class(one))
+
+
+def reachable_from(processes: Iterable[type]) -> Iterator[object]:
+    """Yield each class, function and constant that the code of ``processes`` names."""
     reached: list[object] = [*processes]
     if any(isinstance(cls, type) and issubclass(cls, ProgramNode) for cls in reached):
         reached += filter(is_value_class, vars(output).values())  # the host emits these
     seen = {id(one) for one in reached}
     for one in reached:  # a worklist: the loop appends to it
-        if isinstance(one, type) and is_value_class(one):
-            yield one
+        yield one
         for referent in _referents(one):
             if id(referent) not in seen:
                 seen.add(id(referent))

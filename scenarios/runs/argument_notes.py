@@ -28,9 +28,9 @@ from splitbrain.scenarios.traffic.argument_types import (
 )
 from splitbrain.scenarios.traffic.declared_callers import callers_in, own_fields
 from splitbrain.scenarios.traffic.drawn_arguments import (
+    DURATION,
     LARGE_NUMBERS,
     LONG_TEXT,
-    TIME_UNITS,
     is_listed,
 )
 from splitbrain.scenarios.traffic.drawn_calls import found_payloads, invoked_in, numbers_near_state
@@ -77,6 +77,7 @@ def argument_notes(scenario: Scenario, history: Sequence[OperationRecord]) -> li
             if item.at_us <= history[-1].invoked_us
         ]
     near_state = numbers_near_state(scenario.kinds)
+    payloads = () if draws_commands else found_payloads(scenario.raw)
     notes: dict[tuple[type, str], str] = {}
     for record in _records_in(tuple(reversed(calls))):  # the latest are the most likely to matter
         cls = type(record)
@@ -84,10 +85,10 @@ def argument_notes(scenario: Scenario, history: Sequence[OperationRecord]) -> li
             value = getattr(record, name)
             # A payload counts upwards, and may meet a number of the state by chance.
             is_payload = PAYLOAD in resolve(field_types(cls)[name])[1]
-            is_counted = is_payload or is_listed(cls, name, found_payloads(scenario.raw))
+            is_counted = is_payload or is_listed(cls, name, payloads)
             large = LARGE_NUMBERS if is_counted else (*LARGE_NUMBERS, *near_state)
             line = _narrowed(
-                field_types(cls)[name], value, () if name.endswith(TIME_UNITS) else large
+                field_types(cls)[name], value, () if name.endswith(DURATION) else large
             )
             if line and value != default:
                 given = f"{cls.__name__} got {name}={truncate(repr(value), _MAX_VALUE)}"

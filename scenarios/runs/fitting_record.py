@@ -48,6 +48,7 @@ class Fitting:
         unserved: Those that never succeed without faults, but are sent.
         names: What was recognized of such a store's role and log.
         payloads: The arguments that a class of no family needs to differ in every call.
+        dropped: The checks that were guessed for such a class and do not fit, each with the reason.
     """
 
     defaults: tuple[str, ...] = ()
@@ -57,6 +58,7 @@ class Fitting:
     unserved: tuple[str, ...] = ()
     names: StoreNames | None = None
     payloads: tuple[str, ...] = ()
+    dropped: tuple[tuple[str, str], ...] = ()
 
     def to_value(self) -> dict[str, Any]:
         """Serialize to the value of the key."""
@@ -64,7 +66,8 @@ class Fitting:
             commands = {"refused": list(self.refused), "unserved": list(self.unserved)}
             names = {} if self.names is None else {"names": self.names.to_value()}
             payloads = {"payloads": list(self.payloads)} if self.payloads else {}
-            return {"family": self.family.value, **names, **commands, **payloads}
+            dropped = {"dropped": dict(self.dropped)} if self.dropped else {}
+            return {"family": self.family.value, **names, **commands, **payloads, **dropped}
         return {"defaults": list(self.defaults), "time_factor": self.time_factor}
 
 
@@ -76,7 +79,9 @@ def parse_fitting(value: object) -> Fitting:
         ):
             return Fitting(tuple(defaults), factor)
         case {"family": str(family), "refused": [*refused], "unserved": [*unserved], **others} if (
-            family in tuple(Family) and all(isinstance(one, str) for one in (*refused, *unserved))
+            family in tuple(Family)
+            and all(isinstance(one, str) for one in (*refused, *unserved))
+            and isinstance(dropped := others.get("dropped", {}), Mapping)
         ):
             return Fitting(
                 family=Family(family),
@@ -84,6 +89,7 @@ def parse_fitting(value: object) -> Fitting:
                 unserved=tuple(unserved),
                 names=parse_store_names(others["names"]) if "names" in others else None,
                 payloads=tuple(map(str, require_list(others.get("payloads", ())))),
+                dropped=tuple((str(check), str(why)) for check, why in dropped.items()),
             )
     raise FieldError(value, "what splitbrain wrote here", hint="remove this key")
 
@@ -113,6 +119,9 @@ def fitting_remarks(scenario: Scenario, violated: Iterable[str] = ()) -> Iterato
         yield family_remark(scenario, fitting.family, fitting.refused, has_failed=bool(checks))
         if fitting.names is not None:
             yield from name_remarks(scenario, fitting.names)
+        for check, why in fitting.dropped:
+            if all(spec.id != check for spec in scenario.checks):
+                yield Remark(f"{check} was not checked, because {why}", Kind.LIMIT)
         if fitting.unserved:
             yield Remark(unserved_note(fitting.unserved), Kind.PREMISE)
         if fitting.family is Family.COMMIT and not checks and lacks_no_votes(scenario):

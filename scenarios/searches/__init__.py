@@ -13,6 +13,7 @@ For a class written from scratch:
 * `portable_search`: builds its search from a file in ``portable/``, which `portable_files` reads.
 * `stores`: chooses the commands and checks of a store. `pilots` runs the pilots.
 * `name_guesses`: recognizes a store's role and log under other names.
-* `general`: adapts the search for a class of no family to its operations and fields.
+* `general`: adapts the search for a class of no family to its operations and links.
+* `guessed_checks` and `payloads`: find its bundled checks, and the arguments that must not repeat.
 * `auto_files`: completes a file with ``checks: auto``. `auto_checks` fits its checks to its faults.
 """

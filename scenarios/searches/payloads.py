@@ -21,6 +21,7 @@ from splitbrain.scenarios.traffic.drawn_calls import (
     SCALES_PER_SEARCH,
     possible_payloads,
     repeating_calls,
+    written_values,
 )
 from splitbrain.sim.units import format_duration
 
@@ -37,19 +38,20 @@ def find_payloads(raw: Raw, scale_us: int) -> tuple[str, ...]:
         changes = {"workload": calls, "duration": duration, "faults": [], "episodes": None}
         return run_once({**raw, **changes})
 
-    candidates = possible_payloads(kinds)
+    written = written_values(raw)
+    candidates = [path for path in possible_payloads(kinds) if path not in written]
     if not candidates or not _has_failed(pilot(candidates)):
         return ()
     distinct = pilot(())
     if _has_failed(distinct):
         return ()
     keys: list[str] = []
-    for name in candidates:
-        run = pilot([*keys, name])
+    for path in candidates:
+        run = pilot([*keys, path])
         # A class that refuses some repetitions expects them, so it must handle the others too.
         if not _has_failed(run) or _count_refusals(run) > _count_refusals(distinct):
-            keys.append(name)
-    return tuple(name for name in candidates if name not in keys)
+            keys.append(path)
+    return tuple(path for path in candidates if path not in keys)
 
 
 def _has_failed(run: RunResult) -> bool:

@@ -46,7 +46,8 @@ from splitbrain.scenarios.traffic.node_annotations import Node
 from splitbrain.sim.units import format_duration
 from splitbrain.sim.validation import FieldError
 
-TIME_UNITS = ("_ns", "_us", "_ms", "_s", "_seconds")
+DURATION = ("_us",)
+"""The suffix that declares a duration, which a scenario writes with a unit."""
 LARGE_NUMBERS = (100, 1_000, 65_536)  # a handler may well loop that often
 LONG_TEXT, LONG_COLLECTION = 100, 10
 _POOL = 3
@@ -98,6 +99,7 @@ class ArgumentSampler:
         varies_defaults: Whether an argument with a default may get another value.
         unusual_share: The probability that a number, a string or a collection is unusual.
         near_state: Further unusual numbers, which lie near those in the nodes' state.
+        time_units: The suffixes of the numbers that are neither negative nor large.
         unique_values: The number of the latest value that is not from the pool.
     """
 
@@ -109,6 +111,7 @@ class ArgumentSampler:
     varies_defaults: bool = False
     unusual_share: float = 0
     near_state: Sequence[int] = ()
+    time_units: tuple[str, ...] = DURATION
     unique_values: int = 0
     _taken: set[object] = dataclass_field(default_factory=set)
 
@@ -133,7 +136,7 @@ class ArgumentSampler:
         if depth == 0 and is_listed(cls, name, self.payloads):
             is_payload = True
         default = record_fields(cls)[name]
-        return _Field(cls, name, default, depth, is_payload, name.endswith(TIME_UNITS))
+        return _Field(cls, name, default, depth, is_payload, name.endswith(self.time_units))
 
     def _fields(self, form: Any, depth: int, is_payload: bool | None) -> dict[str, Any]:
         cls, drawn = get_origin(form) or form, {}
@@ -338,21 +341,21 @@ def is_listed(operation: type, name: str, listed: Collection[str]) -> bool:
     return name in listed or argument_path(operation, name) in listed
 
 
-def numbers_near(state: object) -> list[int]:
+def numbers_near(state: object, time_units: tuple[str, ...] = DURATION) -> list[int]:
     """Return the numbers around the large ones in some state, unless they are durations."""
-    large = [number for number in _numbers_in(state) if number > _POOL]
+    large = [number for number in _numbers_in(state, time_units) if number > _POOL]
     # Just over half is for two calls that are each within a limit, but not together.
     return sorted({near for n in large for near in (n // 2 + 1, n - 1, n, n + 1)})
 
 
-def _numbers_in(value: object) -> Iterator[int]:
+def _numbers_in(value: object, time_units: tuple[str, ...]) -> Iterator[int]:
     if record_class(type(value)):
         value = {name: getattr(value, name) for name in record_fields(type(value))}
     if isinstance(value, Mapping):
-        value = tuple(item for key, item in value.items() if not str(key).endswith(TIME_UNITS))
+        value = tuple(item for key, item in value.items() if not str(key).endswith(time_units))
     if isinstance(value, tuple | frozenset):
         for item in value:
-            yield from _numbers_in(item)
+            yield from _numbers_in(item, time_units)
     elif type(value) is int:
         yield value
 

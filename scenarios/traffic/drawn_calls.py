@@ -14,10 +14,12 @@ from inspect import getmodule
 from random import Random
 from typing import Any, NamedTuple
 
+from splitbrain.protocols.machines import grow_only_set, kv
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
+from splitbrain.scenarios.model import split_entry
 from splitbrain.scenarios.process.class_loading import is_bundled_protocol
-from splitbrain.scenarios.process.node_kinds import Kinds
+from splitbrain.scenarios.process.node_kinds import Kinds, parse_kinds
 from splitbrain.scenarios.traffic.argument_types import (
     field_types,
     has_payload,
@@ -31,7 +33,7 @@ from splitbrain.scenarios.traffic.declared_callers import (
     own_fields,
 )
 from splitbrain.scenarios.traffic.drawn_arguments import (
-    TIME_UNITS,
+    DURATION,
     ArgumentSampler,
     argument_path,
     numbers_near,
@@ -39,6 +41,8 @@ from splitbrain.scenarios.traffic.drawn_arguments import (
 from splitbrain.scenarios.traffic.earlier_results import NEW
 from splitbrain.scenarios.traffic.spec import WorkItem
 from splitbrain.scenarios.traffic.workload import nodes_handling, parse_arguments
+from splitbrain.sim.check.consistency_models import MODELS
+from splitbrain.sim.history.from_simulation import value_fields
 from splitbrain.sim.units import format_duration
 from splitbrain.sim.validation import FieldError
 
@@ -51,6 +55,8 @@ _SPREADS = (0, 0.1, 0.3, 1, 2)  # the length of a burst, in round trips
 _SHARE_COLLIDING = 0.7  # of the seeds: the first burst calls one operation at most of the nodes
 _UNUSUAL_SHARES = (*[0] * 7, 0.1, 0.3, 0.6)  # of a seed's values; most keep to the few that collide
 _SHARE_REUSING = 0.35  # of the seeds: calls take earlier results, and so wait for each other
+_WRITES = ("put", "write", "append")  # as the models of histories call them
+_BUNDLED_WRITES = (kv.Put, kv.Append, grow_only_set.Add)
 _ATTEMPTS = 20
 _TRIAL_DRAWS = 50
 
@@ -97,7 +103,7 @@ def draw_calls(
 ) -> list[DrawnCall]:
     """Draw bursts of calls. Those of one burst go to different nodes, at about the same time.
 
-    ``payloads`` names the arguments that a pilot has found to be payloads.
+    ``payloads`` names the undeclared arguments that differ in every call.
     """
     wider = Random(copy(rng).getrandbits(64))  # its choices leave the calls' times alone
     operations, scale_us = invoked_in(kinds), duration_us / SCALES_PER_SEARCH
@@ -158,9 +164,22 @@ def _missing_read_back(
 
 
 def found_payloads(raw: Mapping[str, Any]) -> Collection[str]:
-    """Return the payloads that a pilot has found, which a scenario records under ``fitted``."""
-    payloads: Collection[str] = (raw.get("fitted") or {}).get("payloads", ())
-    return payloads
+    """Return the undeclared payloads of a search: its `written_values`, and those of a pilot."""
+    return [*written_values(raw), *(raw.get("fitted") or {}).get("payloads", ())]
+
+
+def written_values(raw: Mapping[str, Any]) -> list[str]:
+    """Return the arguments that a store's writes carry, by which a check tells them apart.
+
+    The bundled commands cannot declare that, since `command_sampler` would then heed it too.
+    """
+    has_model = any(split_entry(entry)[0] in MODELS for entry in raw.get("checks") or ())
+    paths = []
+    for operation in operations_in(parse_kinds(raw["protocol"])):
+        is_write = has_model and operation.__name__.lower() in _WRITES
+        if is_write or operation in _BUNDLED_WRITES:
+            paths += (argument_path(operation, name) for name in value_fields(operation)[-1:])
+    return paths
 
 
 def numbers_near_state(kinds: Kinds) -> list[int]:
@@ -179,7 +198,7 @@ def _with_reuse(
     """Let most of a call's arguments be earlier results, if the run has any of their type."""
     reuse, hints = {}, field_types(operation)
     for name, value in call.item.arguments.items():
-        may_reuse = value is not None and is_open(hints[name]) and not name.endswith(TIME_UNITS)
+        may_reuse = value is not None and is_open(hints[name]) and not name.endswith(DURATION)
         if may_reuse and rng.random() < 0.7:
             is_payload = sampler.is_payload(operation, name) or has_payload(hints[name])
             reuse[name] = NEW if is_payload else rng.choice((1, 1, 1, 2, 3))
@@ -213,7 +232,7 @@ def possible_payloads(kinds: Kinds) -> list[str]:
         if not is_bundled_protocol(operation)  # it declares all its payloads
         for name, hint in field_types(operation).items()
         if name in own_fields(operation) and is_open(hint) and not is_declared(hint)
-        if not name.endswith(TIME_UNITS)
+        if not name.endswith(DURATION)
     ]
 
 

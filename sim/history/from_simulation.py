@@ -50,6 +50,13 @@ def _field_names(cls: Any) -> tuple[str, ...]:
     return tuple(field.name for field in dataclasses.fields(cls))
 
 
+def value_fields(cls: type) -> list[str]:
+    """Return the fields of an operation that make up its value, which are all but its key."""
+    names = _field_names(cls)
+    key = next((name for name in _KEY_FIELDS if name in names), None)
+    return [name for name in names if name != key]
+
+
 def traced_call_to_op_key_value(call: object) -> CallDescription:
     """Return the name, key and value of a call in trace form, like ``{"$": "Get", "key": "x"}``."""
     if not isinstance(call, Mapping) or "$" not in call:

@@ -45,7 +45,7 @@ def test_payload_takes_a_result_that_no_other_call_has():
 
 def test_pilot_tells_a_payload_from_a_key():
     scenario = sb.load(own.Board)
-    assert fitting_of(scenario).payloads == ("notice",)
+    assert fitting_of(scenario).payloads == ("Pin.notice",)
     workloads = [scenario.for_seed(seed).workload for seed in range(1, 20)]
     for name, is_distinct in (("notice", True), ("column", False)):
         drawn = [[call.arguments[name] for call in calls] for calls in workloads]

@@ -58,7 +58,7 @@ class Hang:
 
 @sb.operation
 class Fetch:
-    id: str
+    id: sb.Payload[str]
 
 
 def hooks_add_up(state):

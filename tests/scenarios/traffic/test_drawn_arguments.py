@@ -23,7 +23,7 @@ import splitbrain as sb
 from splitbrain.protocols.canonical import describe_mutability, encode, to_json_data
 from splitbrain.scenarios.reading.yaml import read_yaml, yaml_text
 from splitbrain.scenarios.traffic.argument_syntax import parse_argument
-from splitbrain.scenarios.traffic.drawn_arguments import PAYLOADS, ArgumentSampler
+from splitbrain.scenarios.traffic.drawn_arguments import ArgumentSampler
 from splitbrain.scenarios.traffic.workload import parse_arguments, substitute_index
 from splitbrain.sim.validation import FieldError
 from tests.scenarios.traffic import node_aliases
@@ -287,10 +287,12 @@ def test_some_texts_and_collections_are_empty_or_long(annotation):
     assert max(lengths) >= 10
 
 
-@pytest.mark.parametrize(
-    ("name", "annotation"),
-    [("wait_us", int), ("wait_ms", int), ("wait_s", float), ("wait", sb.Delay)],
-)
+@pytest.mark.parametrize("name", ["wait_ms", "wait_s"])
+def test_number_in_another_unit_may_be_negative_or_large(name):
+    assert {-1, 65_536} <= set(values_of(int, name, unusual_share=0.5))
+
+
+@pytest.mark.parametrize(("name", "annotation"), [("wait_us", int), ("wait", sb.Delay)])
 def test_duration_may_be_zero_but_is_never_negative(name, annotation):
     drawn = values_of(annotation, name, unusual_share=0.5)
     assert min(min(one) if isinstance(one, tuple) else one for one in drawn) == 0
@@ -329,9 +331,9 @@ def test_limits_that_no_value_keeps_are_reported():
 @pytest.mark.parametrize(
     ("name", "annotation"),
     [
-        ("value", int),
-        ("value", Annotated[int, Le(5)]),
-        ("value", Annotated[str, MinLen(1)]),
+        ("line", sb.Payload[int]),
+        ("line", sb.Payload[Annotated[int, Le(5)]]),
+        ("line", sb.Payload[Annotated[str, MinLen(1)]]),
         ("line", sb.Payload[str]),
         ("line", sb.Payload[Up]),
         ("line", sb.Payload[tuple[float, ...]]),
@@ -357,17 +359,14 @@ def test_durations_and_defaults_keep_their_magnitude():
     assert min(move.wait_us for move in moves) == 50 * sb.MS
 
 
-def test_keys_repeat_but_payloads_only_if_operations_share_them():
+def test_undeclared_argument_repeats_unless_it_is_listed():
     put = make_dataclass("Put", [("key", str), ("value", str)], frozen=True)
-    calls = draw(put, repeats_strings=True)
-    assert len({call.key for call in calls}) == 3
-    assert len({call.value for call in calls}) == len(calls)
-    assert len({call.value for call in draw(put, repeats_strings=True, shared=["value"])}) == 3
-
-
-def test_manual_lists_the_payloads(pytestconfig):
-    page = (pytestconfig.rootpath / "docs/nemesis.md").read_text(encoding="utf-8")
-    assert all(f"`{name}`" in page for name in PAYLOADS)
+    calls = draw(put, repeats_strings=True, payloads=["Append.value"])
+    assert len({call.key for call in calls}) == len({call.value for call in calls}) == 3
+    for listed in ("Put.value", "value"):  # a stored search may have either
+        calls = draw(put, repeats_strings=True, payloads=[listed])
+        assert len({call.key for call in calls}) == 3
+        assert len({call.value for call in calls}) == len(calls)
 
 
 def test_argument_that_cannot_be_drawn_is_named():

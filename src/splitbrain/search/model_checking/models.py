@@ -20,8 +20,9 @@ from splitbrain.scenarios.process.profiles import without_defaults
 from splitbrain.scenarios.process.registry import resolve
 from splitbrain.scenarios.reading.fault_model import fault_model
 from splitbrain.scenarios.searches.class_scenarios import is_from_scratch
+from splitbrain.scenarios.traffic.argument_types import field_types, has_payload
 from splitbrain.scenarios.traffic.client_processes import client_process
-from splitbrain.scenarios.traffic.drawn_calls import sample_calls
+from splitbrain.scenarios.traffic.drawn_calls import invoked_in, sample_calls
 from splitbrain.scenarios.traffic.membership_roles import roles_in
 from splitbrain.scenarios.traffic.workload import started_callers
 from splitbrain.search.model_checking.checks import with_checks
@@ -183,15 +184,26 @@ def bare_scenario(path: str, count: int, mistake: str | None = None) -> Scenario
 
 
 def _racing_calls(kinds: Kinds) -> list[dict[str, Any]]:
-    """Call each operation at two nodes, which compete with different and with equal arguments."""
+    """Call each operation at two nodes, which compete with different and with equal arguments.
+
+    A payload is never equal.
+    """
     by_operation: dict[str, list[dict[str, Any]]] = {}
     for call in sample_calls(kinds, MS):
         by_operation.setdefault(call["invoke"], []).append(call)
+    hints = {operation.__name__: field_types(operation) for operation in invoked_in(kinds)}
     calls = []
-    for first, second, *_ in by_operation.values():
-        calls += [first, second]
-        if first.get("with") != second.get("with"):
-            calls.append({**second, "with": first["with"]})
+    for name, (first, second, *later) in by_operation.items():
+        drawn = [call.get("with", {}) for call in (second, *later)]
+        others = [one for one in drawn if one != first.get("with", {})]
+        if not others:
+            calls += [first, second]
+            continue
+        calls += [first, {**second, "with": others[0]}]
+        payloads = [key for key in first["with"] if has_payload(hints[name].get(key))]
+        if len(payloads) < len(first["with"]) and (len(others) > 1 or not payloads):
+            new = {key: others[1][key] for key in payloads}
+            calls.append({**second, "with": {**first["with"], **new}})
     return calls
 
 
