@@ -174,7 +174,7 @@ def written_values(raw: Mapping[str, Any]) -> list[str]:
     The bundled commands cannot declare that, since `command_sampler` would then heed it too.
     """
     has_model = any(split_entry(entry)[0] in MODELS for entry in raw.get("checks") or ())
-    paths = []
+    paths: list[str] = []
     for operation in operations_in(parse_kinds(raw["protocol"])):
         is_write = has_model and operation.__name__.lower() in _WRITES
         if is_write or operation in _BUNDLED_WRITES:

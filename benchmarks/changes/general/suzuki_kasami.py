@@ -4,16 +4,14 @@ TOCS 1985).
 Assumes reliable links that may reorder, and no crashes. The first node starts with the token.
 """
 
-from typing import Annotated
-
-from annotated_types import Interval
+from typing import Literal
 
 import splitbrain as sb
 
 
 @sb.operation
 class Enter:
-    hold_ms: Annotated[int, Interval(ge=0, le=3)]
+    hold_ms: Literal[1, 2, 3]
 
 
 @sb.message
