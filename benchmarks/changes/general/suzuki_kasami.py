@@ -4,12 +4,14 @@ TOCS 1985).
 Assumes reliable links that may reorder, and no crashes. The first node starts with the token.
 """
 
+from typing import Literal
+
 import splitbrain as sb
 
 
 @sb.operation
 class Enter:
-    hold_ms: int
+    hold_ms: Literal[1, 2, 3]
 
 
 @sb.message
