@@ -20,7 +20,10 @@ from splitbrain.scenarios.migrations.live_view import write_out_live_view
 from splitbrain.scenarios.migrations.loopback import write_out_spared_loopback
 from splitbrain.scenarios.migrations.regions import write_out_regions
 from splitbrain.scenarios.migrations.releases import Release
-from splitbrain.scenarios.migrations.usual_commands import write_out_usual_commands
+from splitbrain.scenarios.migrations.usual_commands import (
+    write_out_time_units,
+    write_out_usual_commands,
+)
 
 
 class Step(NamedTuple):
@@ -43,4 +46,5 @@ STEPS: tuple[Step, ...] = (
     Step(until=(1, 3), apply=write_out_meanings),
     Step(until=(1, 3), apply=write_out_live_view),
     Step(until=(1, 3), apply=write_out_usual_commands),
+    Step(until=(2, 0), apply=write_out_time_units),
 )

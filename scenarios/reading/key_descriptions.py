@@ -170,6 +170,8 @@ TRAFFIC = {
     "unique": "For `kv`, whether every write has a unique value. Default: true.",
     "unusual": "For a machine of your own, the share of its commands' arguments that may be 0, "
     "negative, empty or large. Default: 5%.",
+    "time_units": "For such a machine, the endings of the arguments that are never negative or "
+    "large, besides `_us`: `[_ms, _s]`. Default: none.",
     "balance": "For `bank`, the initial balance. Default: 100.",
     "amount": "For `bank`, the largest transfer. Default: 5.",
     "from": "When the clients start. Default: 0.",

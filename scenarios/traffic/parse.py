@@ -42,6 +42,7 @@ from splitbrain.sim.validation import (
     parse_each,
     parse_flag,
     parse_integer,
+    require_list,
     unknown_name_error,
 )
 
@@ -96,6 +97,13 @@ def _parse_zipf(value: object) -> KeyDistribution:
     if isinstance(value, (int, float)) and not isinstance(value, bool):
         return Zipf(value)
     raise FieldError(value, "an exponent above 0 and at most 10, such as 1.2")
+
+
+def _suffixes(value: object) -> tuple[str, ...]:
+    suffixes = require_list(value, "[_ms, _s]")
+    if not all(isinstance(one, str) and one for one in suffixes):
+        raise FieldError(value, "a list of the endings of arguments' names, such as [_ms, _s]")
+    return tuple(map(str, suffixes))
 
 
 def _mix(value: object) -> tuple[tuple[str, float], ...]:
@@ -308,6 +316,7 @@ _KEYS: Keys = {
     "mix": ("mix", _mix),
     "unique": ("unique", parse_flag),
     "unusual": ("unusual", parse_probability),
+    "time_units": ("time_units", _suffixes),
     "balance": ("balance", parse_integer),
     "amount": ("amount", _COUNT),
     "from": ("from_us", parse_duration),

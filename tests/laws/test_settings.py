@@ -151,6 +151,7 @@ TRAFFIC = {
     "mix": Sample({"put": "100%"}),
     "unique": Sample(False),
     "unusual": "it needs a user's machine; see tests/scenarios/traffic/test_drawn_commands.py",
+    "time_units": "it needs a user's machine; see tests/scenarios/traffic/test_drawn_commands.py",
     "balance": Sample(7, machine="bank"),
     "amount": Sample(50, machine="bank"),
     "from": Sample("800ms"),

@@ -38,6 +38,20 @@ class Orders(Budget):
     commands = (Order,)
 
 
+@sb.operation
+class Hold:
+    wait_ms: int
+
+
+@dataclass(frozen=True)
+class Holds(sb.Machine):
+    limit_ms: int = 700
+    commands = (Hold,)
+
+    def apply(self, command, now_us=0):
+        return self, None
+
+
 def scenario_of(machine, traffic=(), **keys):
     traffic = {"machine": f"{__name__}:{machine.__name__}", **dict(traffic)}
     return sb.load(
@@ -54,6 +68,22 @@ def test_most_arguments_conflict_and_some_are_unusual():
     cents = [command.cents for command in commands(scenario_of(Budget), count=3000)]
     assert sum(1 <= one <= 5 for one in cents) > 0.9 * len(cents)
     assert {0, -1, 701} <= set(cents)
+
+
+def test_a_unit_of_time_in_a_name_restricts_an_argument_only_if_it_is_declared():
+    def waits_ms(**traffic):
+        return {one.wait_ms for one in commands(scenario_of(Holds, {"unusual": "50%", **traffic}))}
+
+    assert {-1, 701, 65_536} <= waits_ms()
+    assert waits_ms(time_units=["_ms"]) == {0, 1, 2, 3, 4, 5}
+    with pytest.raises(sb.ScenarioError, match="endings"):
+        waits_ms(time_units=[""])
+
+
+def test_a_scenario_that_release_2_0_stored_keeps_its_commands():
+    stored = scenario_of(Holds, {"unusual": "50%"}, release="2.0")
+    drawn_by_2_0 = [1, 0, 0, 0, 0, 5, 0, 0, 1, 3, 0, 4, 5, 0, 0, 2]
+    assert [one.wait_ms for one in commands(stored, count=16)] == drawn_by_2_0
 
 
 def test_limits_collections_and_payloads_are_followed():
