@@ -23,6 +23,7 @@ from splitbrain._runtime.error_attribution import is_user_code
 from splitbrain._runtime.introspection.none_analysis import is_bundled
 from splitbrain._stored_names import is_ours
 from splitbrain.scenarios.process import user_methods
+from splitbrain.scenarios.process.ignore_comments import SILENCED
 from splitbrain.scenarios.process.user_methods import IdleMember
 from splitbrain.sim.validation import did_you_mean
 
@@ -69,7 +70,7 @@ def _added_attributes(cls: type) -> tuple[IdleMember, ...]:
         for target in _assigned_in_class(source, owner.__name__):
             name, line = target.id, source.split("\n")[target.lineno - 1]
             is_ours_to_read = name in user_methods.LOOKED_UP or name.startswith("__")
-            if name in inherited or is_ours_to_read or user_methods.SILENCED.search(line):
+            if name in inherited or is_ours_to_read or SILENCED.search(line):
                 continue
             file = os.path.basename(str(sys.modules[owner.__module__].__file__))
             text = (

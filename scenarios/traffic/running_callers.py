@@ -44,6 +44,7 @@ class Callers:
         names: The caller of each call that one has made, such as ``customer 2``, by the call's id.
         busy_until_us: The end of the latest pause of any caller, which may lie in the future.
         last_end_us: When the latest caller came to its end.
+        returned: The functions of the callers that have returned. A failed call ends one sooner.
     """
 
     def __init__(self, cluster: Cluster) -> None:
@@ -51,6 +52,7 @@ class Callers:
         self.started: list[Caller] = []
         self.names: dict[int, str] = {}
         self.failed_assertions: list[FailedAssertion] = []
+        self.returned: set[Callable[..., Any]] = set()
         self.busy_until_us = self.last_end_us = 0
         self._counts = Counter[str]()
         self._waiting: dict[int, Caller] = {}  # by the id of the call
@@ -110,7 +112,8 @@ class Caller:
         self.think_us: int = arguments.pop("think_us")
         if "draw" in arguments:
             arguments["draw"] = _drawing(Random(arguments["draw"]))
-        self._generator = record.__caller__(**arguments)
+        self._function = record.__caller__
+        self._generator = self._function(**arguments)
         self._cluster.cleanup.callback(self._close)
 
     def receive(self, outcome: Outcome) -> None:
@@ -151,6 +154,8 @@ class Caller:
 
     def _end(self, error: BaseException | None) -> None:
         now_us = self._callers.last_end_us = self._cluster.now
+        if isinstance(error, StopIteration):
+            self._callers.returned.add(self._function)
         while isinstance(error, CallFailed):  # one in a `finally` must not hide an assertion
             error = error.__context__
         if isinstance(error, AssertionError):

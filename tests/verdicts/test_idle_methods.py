@@ -181,7 +181,7 @@ def test_the_record_agrees_with_a_profiler_and_changes_no_event(settings, monkey
     watched = scenario(Watchful, checks=[], **settings)
     run = run_scenario(watched, 1)
     outcomes = user_methods.method_outcomes(run.cluster)
-    monkeypatch.setattr(user_methods.MethodCalls, "watch", lambda self: nullcontext())
+    monkeypatch.setattr(user_methods.MethodCalls, "watch", lambda *_: nullcontext())
     profiled = set()
     sys.setprofile(lambda frame, event, _: profiled.add(frame.f_code.co_qualname))
     try:

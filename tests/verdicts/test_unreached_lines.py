@@ -97,7 +97,7 @@ def test_code_that_only_the_probe_of_recovers_runs_never_ran(probing):
 def test_probes_change_no_event(monkeypatch):
     run = run_scenario(scenario(Ambitious), 1)
     assert user_methods.unreached_lines(run.cluster)
-    monkeypatch.setattr(user_methods.MethodCalls, "watch", lambda self: nullcontext())
+    monkeypatch.setattr(user_methods.MethodCalls, "watch", lambda *_: nullcontext())
     assert run_scenario(scenario(Ambitious), 1).digest == run.digest
 
 

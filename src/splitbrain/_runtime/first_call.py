@@ -5,6 +5,8 @@ wrapper would slow every call, and a trace function every other function too, be
 debugger or coverage.py. So we replace the function's ``__code__`` by a *stub*, which reports the
 call, puts the real code back and calls it. Handler tables, properties and ``super()`` all hold the
 same function object, so they all reach the stub.
+
+Only a function without `line_probes` needs this, such as one that has no source.
 """
 
 from __future__ import annotations

@@ -17,26 +17,27 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from itertools import pairwise
 from types import CodeType, FunctionType
-from weakref import WeakKeyDictionary
+from weakref import WeakKeyDictionary, WeakSet
 
 from splitbrain._runtime.recompilation import recompile
 
 # A syntax tree can hold only literals. So this prefix and a line number stand in for each flag.
 _PLACEHOLDER = "\0probe of line "
 _NOWHERE = -1
+_ENTRY = 0  # the "line" of a probe that only shows that its function was called
 _DEFINITIONS = (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)
 
 
 @contextmanager
-def watch_lines(function: FunctionType, unreached: set[int]) -> Iterator[None]:
+def watch_lines(
+    function: FunctionType, unreached: set[int], called: set[FunctionType] | None = None
+) -> Iterator[None]:
     """Add to ``unreached`` the lines of ``function`` that do not run inside the block.
 
-    Nothing is added if the function has no source. Blocks may overlap.
+    Nothing is added if the function has no source. If it `has_probes` and runs, it is added to
+    ``called``. Blocks may overlap.
     """
-    probes = _PROBES.get(function)
-    is_reloaded = probes and not probes.watchers and probes.original is not function.__code__
-    if probes is None or is_reloaded:
-        probes = _PROBES[function] = _Probes(function)
+    probes = _probes_of(function)
     probes.collect()  # what has run so far counts only for the blocks that were open
     token = object()
     reached = set[int]()
@@ -51,6 +52,33 @@ def watch_lines(function: FunctionType, unreached: set[int]) -> Iterator[None]:
         if not probes.watchers and function.__code__ is probes.code:
             function.__code__ = probes.original
     unreached.update(probes.lines_outside(reached))
+    if reached and called is not None:
+        called.add(function)
+
+
+def has_probes(function: FunctionType) -> bool:
+    """Return whether `watch_lines` notices every call of a function."""
+    return bool(_probes_of(function).flags)
+
+
+def assertion_lines(function: FunctionType) -> list[int]:
+    """Return the watched lines that assert something, with ``assert`` or as ``if …: raise``."""
+    return _probes_of(function).assertions
+
+
+def allow_local(function: FunctionType) -> None:
+    """Let a function's lines be watched even if it is defined inside another function."""
+    _LOCAL_BUT_WATCHED.add(function)
+    if (probes := _PROBES.get(function)) and not (probes.flags or probes.watchers):
+        del _PROBES[function]
+
+
+def _probes_of(function: FunctionType) -> _Probes:
+    probes = _PROBES.get(function)
+    is_reloaded = probes and not probes.watchers and probes.original is not function.__code__
+    if probes is None or is_reloaded:
+        probes = _PROBES[function] = _Probes(function)
+    return probes
 
 
 def without_probes(function: FunctionType, code: CodeType) -> CodeType:
@@ -72,12 +100,14 @@ class _Probes:
     def __init__(self, function: FunctionType) -> None:
         self.original = self.code = function.__code__
         self.watchers: dict[object, set[int]] = {}
-        self._flags: dict[int, _Flag] = {}
+        self.flags: dict[int, _Flag] = {}
+        self.assertions: list[int] = []
         self._statements: list[int] = []  # their first lines, in order
         self._expected: set[int] = set()  # those that can run in a run that passes
         # A local function, such as a decorator's wrapper, shares its lines with other functions
         # that nobody watches.
-        if self.original.co_qualname.endswith(f"<locals>.{self.original.co_name}"):
+        is_local = self.original.co_qualname.endswith(f"<locals>.{self.original.co_name}")
+        if is_local and function not in _LOCAL_BUT_WATCHED:
             return
         if recompiled := recompile(function, _insert_probes):
             self.code = self._with_flags(recompiled.code)
@@ -85,6 +115,7 @@ class _Probes:
             statements = _statements_in(recompiled.definition)
             self._statements = sorted({one.lineno for one in statements})
             self._expected = {one.lineno for one in statements if not _always_raises(one)}
+            self.assertions = sorted({one.lineno for one in statements if _is_assertion(one)})
 
     def _with_flags(self, code: CodeType) -> CodeType:
         constants = list(code.co_consts)
@@ -93,12 +124,12 @@ class _Probes:
                 constants[index] = self._with_flags(constant)
             elif isinstance(constant, str) and constant.startswith(_PLACEHOLDER):
                 line = int(constant.removeprefix(_PLACEHOLDER))
-                constants[index] = self._flags.setdefault(line, _Flag())
+                constants[index] = self.flags.setdefault(line, _Flag())
         return code.replace(co_consts=tuple(constants))
 
     def collect(self) -> None:
         """Report the lines that have run to all watchers, and clear their flags."""
-        for line, flag in self._flags.items():
+        for line, flag in self.flags.items():
             if flag:
                 flag.clear()
                 for reached in list(self.watchers.values()):
@@ -106,7 +137,8 @@ class _Probes:
 
     def lines_outside(self, reached: set[int]) -> Iterator[int]:
         """Yield the lines of the other statements, and those between two of them in a row."""
-        missed = self._expected - reached
+        if not (missed := self._expected - reached):
+            return
         yield from (line for line in self._statements if line in missed)
         for line, following in pairwise(self._statements):
             if line in missed and following in missed:
@@ -114,6 +146,7 @@ class _Probes:
 
 
 _PROBES: WeakKeyDictionary[FunctionType, _Probes] = WeakKeyDictionary()
+_LOCAL_BUT_WATCHED: WeakSet[FunctionType] = WeakSet()
 
 
 def _statements_in(definition: ast.AST) -> list[ast.stmt]:
@@ -140,6 +173,12 @@ def _always_raises(statement: ast.stmt) -> bool:
     return isinstance(statement, ast.Raise)
 
 
+def _is_assertion(statement: ast.stmt) -> bool:
+    if isinstance(statement, ast.If):
+        return any(map(_always_raises, (*statement.body, *statement.orelse)))
+    return isinstance(statement, ast.Assert) and not _always_raises(statement)
+
+
 def _insert_probes(module: ast.Module) -> None:
     """Put a probe on each line of each function.
 
@@ -163,11 +202,21 @@ def _with_probes(
     # The compiler gives a probe the line that has just run. A function's first probe would thus
     # make a debugger stop at `def`, so it gets the line of its statement instead.
     is_first = is_function
-    for statement in block:
+    for index, statement in enumerate(block):
         if probed.get(statement.lineno) is statement:
             yield _probe(statement.lineno, shown_line=statement.lineno if is_first else _NOWHERE)
             is_first = False
+        elif is_first and not (_is_declaration(statement) or (index == 0 and _is_text(statement))):
+            yield _probe(_ENTRY, shown_line=statement.lineno)
+            is_first = False
         yield statement
+
+
+def _is_text(statement: ast.stmt) -> bool:
+    match statement:
+        case ast.Expr(ast.Constant(str())):
+            return True
+    return False
 
 
 def _probe(line: int, shown_line: int) -> ast.stmt:

@@ -204,13 +204,16 @@ class Folder:
         """Note what a pass of `finish` cannot have tested, by further runs.
 
         These are the invariants that cannot fail, and the code that a class's defaults rule out.
+        That code may also be the reason why the campaign is inconclusive.
         """
-        if summary["verdict"] != "ok":
+        if summary["failures"]:
+            return
+        reached = MethodCoverage(map(decode_row, self._sorted_lines()))
+        if summary["verdict"] != "ok" and not reached.problem:
             return
         trials = InvariantTrials()
         for seed in nsmallest(MIN_RUNS, self._lines):
             trials.add(self._campaign.scenario, seed)
-        reached = MethodCoverage(map(decode_row, self._sorted_lines()))
         ruled_out = ruled_out_notes(self._campaign.scenario, sorted(self._lines), reached)
         if notes := [*trials.notes(), *ruled_out]:
             summary["notes"] = [*summary.get("notes", ()), *notes]

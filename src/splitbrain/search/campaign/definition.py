@@ -22,6 +22,7 @@ from splitbrain.scenarios.runs.code_digest import (
     user_module_sources,
 )
 from splitbrain.search.campaign.coverage import declared_coverage, own_handlers
+from splitbrain.search.campaign.required_code import has_our_faults_and_calls
 from splitbrain.search.campaign.seed_job import SeedJob
 from splitbrain.sim.faults.nemesis_kinds import AUTO_KINDS
 from splitbrain.sim.validation import FieldError
@@ -100,7 +101,8 @@ class Campaign:
         """Create the picklable job that a worker calls for each seed."""
         job = SeedJob.for_scenario(self.scenario.raw, self.scenario.source, metrics=self.metrics)
         stored = ((seed, pickle.dumps(raw, protocol=5)) for seed, raw in self.stored.items())
-        return replace(job, stored=tuple(stored), plays_episodes=True)
+        requires_code = has_our_faults_and_calls(self.scenario)
+        return replace(job, stored=tuple(stored), plays_episodes=True, requires_code=requires_code)
 
 
 def user_code_digest(raw: Mapping[str, Any]) -> str:

@@ -11,8 +11,10 @@ A row is one line of ``seeds.jsonl``, with these keys::
     untested                 the check, rule and why of each required rule that a check which held
                              did not test, if any
     properties               for each of the user's predicates, the comparisons that cannot be true
-    methods                  for each method that the user added to a bundled protocol: null if it
-                             ran, and otherwise why it cannot run, or "" if it could have
+    methods                  for each method of the user's classes: null if it ran, and otherwise
+                             why it cannot run, or "" if it could have
+    unreached_lines          the lines that did not run, of the other methods and of callers
+    required_code            if we chose the faults and calls: what some seed must still reach
     excepted                 the rules that ``replicated-log`` left out, if any
     tolerated                those that it let a class with guessed names break, if any
     broken_rules             if it first failed by a rule that is no guarantee: all such rules that
