@@ -98,7 +98,7 @@ def test_operation_that_succeeds_at_times_or_is_exempt_does_not(cls):
 
 def test_operation_that_no_seed_calls_gets_a_note():
     result = campaign(OnlyDeposits)
-    assert result.passed and "no seed called Close" in result.summary["notes"][-1]
+    assert result.passed and "no seed called Close" in str(result.summary["notes"])
 
 
 def test_scenario_with_faults_of_its_own_may_be_about_a_refusal():

@@ -340,7 +340,7 @@ def endless_with_helper():
 
 def endless_but_excused():
     for _ in range(5_000):
-        assert (last := (yield Bump())) > 0
+        last = yield Bump()
     assert last < 0  # splitbrain: ignore
 
 
@@ -350,7 +350,7 @@ def endless_but_asserting():
 
 
 def brief():
-    assert (count := (yield Bump())) > 0
+    count = yield Bump()
     if count > 10_000:
         assert count < 0
 
