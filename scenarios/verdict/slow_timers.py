@@ -3,10 +3,11 @@
 Suppose that replicas repair each other every five minutes, and that they still differ when a calm
 begins. A calm of one minute would convict a correct class. So the deadline moves to half a calm
 after that timer. One round of repair may not be enough, so it moves again each time, for up to
-twenty rounds, as long as that is cheap.
+twenty rounds, as long as that is cheap. The same goes for the durations among the parameters of a
+class that reads the clock.
 
-The nodes' heartbeats may make even the first round too costly. The calm then ends before its
-deadline, and what is unmet is inconclusive.
+The nodes' heartbeats may make even a timer's first round too costly. The calm then ends before
+its deadline, and what is unmet is inconclusive.
 """
 
 from __future__ import annotations
@@ -16,7 +17,7 @@ from collections.abc import Iterable
 from splitbrain.protocols.values import MINUTE, NodeId
 from splitbrain.scenarios.runs.result import CalmPeriod
 from splitbrain.sim.cluster import Cluster
-from splitbrain.sim.cluster.own_times import MAX_WAITING_EVENTS, pending_times
+from splitbrain.sim.cluster.own_times import MAX_WAITING_EVENTS, OwnTime, pending_times
 
 _ROUNDS = 20
 _EVENTS_FOR_FURTHER_ROUNDS = MAX_WAITING_EVENTS // 4  # each real violation pays for these
@@ -47,17 +48,22 @@ class SlowTimers:
             wanted_us = now_us + time.us + margin_us
             if wanted_us <= calm.deadline_us:
                 break
-            if time.source in self._awaited:
-                last_us = calm.from_us + _ROUNDS * min(time.us, _LONGEST_ROUND_US)
-                is_last_chance = calm.deadline_us - now_us <= margin_us
-                is_cheap = self._events_until(wanted_us, calm) <= _EVENTS_FOR_FURTHER_ROUNDS
-                if not (is_last_chance and is_cheap and wanted_us <= last_us):
-                    continue
-            else:
+            is_first_round = time.source not in self._awaited
+            if is_first_round and time.is_pending:
                 self._awaited.append(time.source)
+            elif not self._may_go_on(calm, time, wanted_us):
+                continue
             self.due_us, self._reason = now_us + time.us, time.source
             calm = calm._replace(deadline_us=wanted_us)
         return calm._replace(unawaited=self._reason) if self._is_over_budget(calm) else calm
+
+    def _may_go_on(self, calm: CalmPeriod, time: OwnTime, until_us: int) -> bool:
+        """Return whether to wait for a further round, or for a parameter that may not matter."""
+        if calm.deadline_us - self._cluster.now > calm.length_us // 2:
+            return False  # there is time to decide that later
+        longest_us = max(_ROUNDS * min(time.us, _LONGEST_ROUND_US), time.us + 2 * calm.length_us)
+        is_cheap = self._events_until(until_us, calm) <= _EVENTS_FOR_FURTHER_ROUNDS
+        return is_cheap and until_us <= calm.from_us + longest_us
 
     def _is_over_budget(self, calm: CalmPeriod) -> bool:
         now_us = self._cluster.now

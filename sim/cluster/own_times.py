@@ -35,10 +35,16 @@ GUESSED_TIMES_US = (
 
 
 class OwnTime(NamedTuple):
-    """A duration, and its ``source``, such as ``the timer Expire``. A guess has no source."""
+    """A duration that a class may wait for.
+
+    Attributes:
+        source: Where it comes from, such as ``the timer Expire``. A guess has none.
+        is_pending: Whether it is what remains of a timer, so that a node certainly waits for it.
+    """
 
     us: int
     source: str = ""
+    is_pending: bool = False
 
     def __str__(self) -> str:
         return f"{self.source} ({format_duration(self.us)})"
@@ -92,6 +98,7 @@ def pending_times(nodes: Iterable[Node]) -> Iterator[OwnTime]:
             continue
         for value, timer in node.timers.items():
             if timer.due > node.cluster.now:
-                yield OwnTime(timer.due - node.cluster.now, f"the timer {timer_name(value)}")
+                source = f"the timer {timer_name(value)}"
+                yield OwnTime(timer.due - node.cluster.now, source, is_pending=True)
         if reads_clock(type(node.process)):
             yield from parameter_times(node.process)

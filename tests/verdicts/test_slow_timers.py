@@ -41,6 +41,10 @@ def test_a_timer_beyond_the_budget_leaves_liveness_inconclusive_and_is_named():
     assert result.end_us < 10 * sb.MINUTE
 
 
+def test_a_parameter_beyond_the_budget_excuses_nothing():
+    assert run(SyncsByClock, parameters={"sync": "48h"}).verdict == "violated"
+
+
 def test_a_safety_violation_stands_although_the_budget_ends_the_calm():
     checks = ["auto", {"always": {"that": f"{MODULE}:below_three"}}]
     parameters = {"sync": "48h", "beat": "100ms"}

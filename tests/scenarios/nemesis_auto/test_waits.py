@@ -52,7 +52,7 @@ def test_a_node_is_paused_across_its_timer_unless_the_assumptions_rule_that_out(
 
 def test_a_timer_that_only_a_restart_sets_is_known():
     longest, _ = auto_settings(sb.load(LapsesAfterRestart)).pilot.own_times.known
-    assert longest == (45 * sb.SECOND, "the timer Lapse")
+    assert (longest.us, longest.source) == (45 * sb.SECOND, "the timer Lapse")
 
 
 @pytest.mark.slow

@@ -47,6 +47,22 @@ class Lamp:
 
 
 @sb.process
+class CountingLamp(Lamp):
+    """Counts to a thousand instead, so that no pending timer says when it will light up."""
+
+    count: int = sb.volatile(0)
+
+    def on_start(self, ctx):
+        ctx.set_timer(Switch(), after=self.wakes_us // 1000)
+
+    def switch(self, ctx, timer):
+        self.count += 1
+        self.is_lit = self.count == 1000
+        if not self.is_lit:
+            self.on_start(ctx)
+
+
+@sb.process
 class Pinger:
     """Lights up once it has heard from a peer."""
 
@@ -110,7 +126,8 @@ def test_verdict_follows_from_the_time_at_which_a_state_is_reached(seed):
     lit_s = round(back_s + (deadline_s - back_s) * rng.choice([0.001, 0.5, 0.99, 1.01, 3]), 3)
     wakes = f"{round((lit_s - back_s) * 1000)}ms"
     faults = [{"at": "1s", "until": f"{back_s}s", "crash": "n1"}]
-    result = run(lamps(wakes), faults=faults, time_scale=f"{scale_s}s", duration=f"{duration_s}s")
+    scenario = lamps(wakes, protocol=CountingLamp)
+    result = run(scenario, faults=faults, time_scale=f"{scale_s}s", duration=f"{duration_s}s")
     assert result.verdict == ("ok" if lit_s <= deadline_s else "violated")
     assert any(" took " in note for note in result.notes) == (
         10 * scale_s < lit_s - back_s and result.passed
@@ -151,12 +168,12 @@ def test_invariant_still_applies_in_the_calm():
 @pytest.mark.parametrize(("wakes", "verdict"), [("6s", "ok"), (NEVER, "violated")])
 def test_final_state_may_be_left_to_the_calm(wakes, verdict):
     check = {"finally": {**LIT, "bound": "unknown"}}
-    assert run(lamps(wakes), checks=[check]).verdict == verdict
+    assert run(lamps(wakes, protocol=CountingLamp), checks=[check]).verdict == verdict
 
 
 @pytest.mark.parametrize(("wakes", "verdict"), [("6s", "ok"), (NEVER, "violated")])
 def test_convergence_may_be_left_to_the_calm(wakes, verdict):
-    scenario = lamps("1s", node_parameters={"n2": {"wakes": wakes}})
+    scenario = lamps("1s", protocol=CountingLamp, node_parameters={"n2": {"wakes": wakes}})
     assert run(scenario, checks=[{"converged": {"field": "is_lit"}}]).verdict == "violated"
     patient = {"converged": {"field": "is_lit", "bound": "unknown"}}
     assert run(scenario, checks=[patient]).verdict == verdict
