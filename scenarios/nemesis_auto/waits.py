@@ -182,7 +182,9 @@ def _moment(plan: Planner) -> tuple[int, NodeId | None]:
     calls = [item for item in plan.load.workload if item.at_us < line.heal_us]
     if not calls or draw.chance(0.2):
         first_us = min(max(line.start_us, plan.load.first_us), line.heal_us)
-        return draw.time_between(first_us, line.heal_us), None
+        # Long after the last call, a node has nothing left to miss.
+        last_us = min(line.heal_us, (plan.load.last_us or line.heal_us) + draw.unit_us)
+        return draw.time_between(first_us, max(first_us, last_us)), None
     followed = [item for item in calls if item.at_us + pilot.operation_us < plan.load.calls_us[-1]]
     call = draw.choice(followed if followed and draw.chance(0.8) else calls)
     busy_us = max(pilot.operation_us, 4 * pilot.latency_us)
