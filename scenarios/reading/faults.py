@@ -204,7 +204,8 @@ class FaultContext:
             if messages and any(hints_of(spec.cls)[part] is ServiceClient for part in spec.inner):
                 classes += spec_of(ServiceClient).handlers  # these arrive without an envelope
             classes += spec.handlers if messages else spec.timers
-        if messages and self.traffic is not None:
-            classes += spec_of(kinds.client).handlers
+        if self.traffic is not None:
+            client = spec_of(kinds.client)
+            classes += client.handlers if messages else client.timers
         names = dict.fromkeys(cls.__name__ for cls in classes)
         return sorted(names), "a message" if messages else "a timer"

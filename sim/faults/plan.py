@@ -258,8 +258,8 @@ def parse_plan(
     """Parse a fault plan from a list with one mapping per fault. None gives an empty plan.
 
     ``nodes``, ``racks``, ``zones`` and ``regions`` are the valid target names, in the order that
-    error messages list them. ``clients`` are valid only in network faults and
-    pauses. ``kinds`` maps the name of a node group to its nodes. If ``roles`` is None, any word
+    error messages list them. ``clients`` are valid only in network faults, pauses and early
+    timeouts. ``kinds`` maps the name of a node group to its nodes. If ``roles`` is None, any word
     that does not look like a node id is accepted as a role. With ``has_open_roles``, such a word is
     accepted only as ``{role: NAME}``. ``check`` may reject a fault by raising FieldError.
 

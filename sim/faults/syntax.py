@@ -272,7 +272,7 @@ def _peers_option(key: str) -> Option:
 
 _NAME: Schema = {"type": "string", "minLength": 1, "not": {"const": "all"}}
 _NAMES: Schema = {"type": "array", "items": _NAME, "minItems": 1, "uniqueItems": True}
-# The forms of a fault's main argument. NAMED accepts only nodes by name, PAUSABLE also accepts
+# The forms of a fault's main argument. NAMED accepts only nodes by name, WITH_CLIENTS also
 # clients, ENDS is the senders and receivers of links, and LINKS also accepts `between`.
 NAMED = Subject(
     _parse_named_nodes, lambda fault: serialize_targets(fault.targets), {"anyOf": [_NAME, _NAMES]}
@@ -282,7 +282,7 @@ TARGETS = Subject(
     lambda fault: serialize_targets(fault.targets),
     schema_ref("targets"),
 )
-PAUSABLE = replace(
+WITH_CLIENTS = replace(
     TARGETS, parse=lambda value, setting: {"targets": parse_nodes_or_clients(value, setting)}
 )
 PARTITION = Subject(parse_partition, serialize_partition, schema_ref("partition"))
@@ -375,10 +375,10 @@ FAULT_SYNTAX: Mapping[str, FaultSyntax] = {
     "crash_loop": _make_fault_syntax("crash_loop", *_UP_DOWN),
     "restart": _make_fault_syntax("restart", _PARAMETERS, _flag_option("graceful")),
     "pause": _make_fault_syntax(
-        "pause", _flag_option("timers_first"), _INTERLEAVE, subject=PAUSABLE
+        "pause", _flag_option("timers_first"), _INTERLEAVE, subject=WITH_CLIENTS
     ),
-    "resume": _make_fault_syntax("resume", subject=PAUSABLE, lasting=False),
-    "fire": _make_fault_syntax("fire", *_FIRE_OPTIONS, lasting=False),
+    "resume": _make_fault_syntax("resume", subject=WITH_CLIENTS, lasting=False),
+    "fire": _make_fault_syntax("fire", *_FIRE_OPTIONS, subject=WITH_CLIENTS, lasting=False),
     "slow": _make_fault_syntax("slow", _FACTOR, _THREADS, _INTERLEAVE),
     "clock_offset": _make_fault_syntax("clock_offset", _signed_duration_option("by", "by_us")),
     "clock_drift": _make_fault_syntax("clock_drift", _PPM),

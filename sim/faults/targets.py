@@ -50,9 +50,9 @@ class PlanScope:
     """The nodes, roles, failure domains and run duration that a plan is validated against.
 
     If ``roles`` is None, any word that does not look like a node id is a role. If ``duration_us``
-    is None, faults may start at any time. ``clients`` are valid only in network faults and pauses.
-    ``kinds`` maps the name of a node group to its nodes. ``triggered`` allows ``trigger``.
-    ``has_open_roles`` allows ``{role: NAME}`` with a name that ``roles`` lacks.
+    is None, faults may start at any time. ``clients`` are valid only in network faults, pauses and
+    early timeouts. ``kinds`` maps the name of a node group to its nodes. ``triggered`` allows
+    ``trigger``. ``has_open_roles`` allows ``{role: NAME}`` with a name that ``roles`` lacks.
     """
 
     nodes: tuple[str, ...]
