@@ -176,11 +176,11 @@ def test_a_broken_lock_is_violated(cls: type) -> None:
 
 
 @pytest.mark.slow
-def test_a_pass_says_that_episodes_did_not_run() -> None:
+def test_episodes_make_only_the_calls_that_callers_would() -> None:
     result = sb.campaign(locks.WithInvariant, seeds=6)
     assert result.passed
-    assert "episodes" not in result.summary
-    assert any("not tried: episodes" in note for note in result.summary["notes"])
+    assert result.summary["episodes"]["steps"] > 1_000
+    assert result.summary["episodes"]["unconfirmed"] == 0
 
 
 def lock_verdict(cls: type, caller: str, count: int) -> Any:

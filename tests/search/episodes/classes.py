@@ -184,3 +184,81 @@ class Fragile(Counter):
         if m.value < self.latest.get(src, 0):
             raise ValueError("out of order")
         self.latest = self.latest.set(src, m.value)
+
+
+@sb.operation
+class Increment:
+    pass
+
+
+@sb.operation
+class Look:
+    pass
+
+
+@sb.message
+class Copy:
+    count: int
+    call: int
+
+
+@sb.message
+class Copied:
+    count: int
+    call: int
+
+
+def increments_and_looks(node: sb.NodeId, draw):
+    count = yield "n1", Increment()
+    yield draw([0, 0, 2]) * sb.MS
+    try:
+        seen = yield node, Look()
+        assert seen >= count, f"counted to {count}, but saw {seen}"
+    finally:
+        yield Look()
+
+
+@sb.contract(callers=[increments_and_looks])
+@sb.assumes(early_timers=True)
+@sb.process
+class Mirrored:
+    """A counter that answers once every node has a copy. Only its caller says what it owes."""
+
+    me: sb.NodeId
+    members: tuple[sb.NodeId, ...]
+    issued: int = sb.durable(0)
+    count: int = sb.durable(0)
+    copies: frozenset[tuple[int, sb.NodeId]] = sb.volatile(frozenset())
+
+    @sb.on_operation(Increment)
+    def increment(self, ctx, id, op):
+        self.issued += 1
+        for node in self.members:
+            ctx.send(node, Copy(self.issued, id))
+        self.copies |= {(self.issued, "")}
+
+    @sb.on(Copy)
+    def receive_copy(self, ctx, src, m):
+        self.store(m.count)
+        ctx.send(src, Copied(m.count, m.call))
+
+    def store(self, count):
+        self.count = max(self.count, count)
+
+    @sb.on(Copied)
+    def receive_copied(self, ctx, src, m):
+        if (m.count, "") in self.copies:  # otherwise it is answered, or a restart has ended it
+            self.copies |= {(m.count, src)}
+            if all((m.count, node) in self.copies for node in self.members):
+                self.copies -= {(m.count, "")}
+                ctx.reply(m.call, sb.ok(m.count))
+
+    @sb.on_operation(Look)
+    def look(self, ctx, id, op):
+        ctx.reply(id, sb.ok(self.count))
+
+
+@sb.process
+class TakesLateCopy(Mirrored):
+    def store(self, count):
+        self.count = count

@@ -13,6 +13,7 @@ from splitbrain.search.episodes.moves import Delivery
 from splitbrain.search.episodes.replay import Replayer
 from splitbrain.search.episodes.script import write_script
 from splitbrain.search.episodes.stage import Stage, is_playable
+from splitbrain.search.episodes.styles import BUSY_CLIENTS, style_of
 from splitbrain.search.episodes.world import World
 
 pytestmark = pytest.mark.slow
@@ -25,11 +26,12 @@ SEARCHES = [
     "fuzz-two-phase-commit",
     "fuzz-paxos-commit",
     "benchmarks.changes.scratch.caspaxos:CasPaxos",
+    "tests.search.episodes.classes:Mirrored",
 ]
 
 
-def booted(stage, holds_own_messages):
-    world = World(stage, holds_own_messages=holds_own_messages)
+def booted(stage, holds_own_messages, is_on_time=False):
+    world = World(stage, holds_own_messages=holds_own_messages, is_on_time=is_on_time)
     world.boot()
     return world
 
@@ -45,12 +47,15 @@ def test_simulator_reaches_the_same_states_under_the_script_of_random_moves(name
             continue
         stage, holds_own_messages = Stage.of(drawn, seed, search), seed % 2 == 0
         played_on = booted(stage, holds_own_messages)
-        adversary = Adversary(played_on, Random(seed))
-        for _ in range(15):
+        adversary = Adversary(played_on, Random(seed), style_of(seed))
+        if style_of(seed).duel:
+            adversary.play_duel(is_opening=True)
+            adversary.draw_habits()
+        for _ in range(10):
             adversary.play_episode()
 
-        world = booted(stage, holds_own_messages)
-        replayer = Replayer(world, None, is_on_time=is_on_time)
+        world = booted(stage, holds_own_messages, is_on_time)
+        replayer = Replayer(world, None)
         played = []
         replayer.play(played_on.moves(), played)
         n_deliveries += sum(isinstance(one.move, Delivery) for one in played)
@@ -68,7 +73,7 @@ def test_simulator_reaches_the_same_states_under_the_script_of_random_moves(name
 def test_loading_a_saved_state_undoes_later_moves():
     search = sb.load("fuzz-multi-paxos")
     world = booted(Stage.of(search.for_seed(1), 1, search), False)
-    adversary = Adversary(world, Random(1))
+    adversary = Adversary(world, Random(1), BUSY_CLIENTS)
     adversary.play_episode()
     saved = world.save()
     for _ in range(20):

@@ -12,7 +12,6 @@ from typing import Any
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.model import AUTO, EPISODES, Scenario
 from splitbrain.scenarios.reading.environments import fixed_paths
-from splitbrain.scenarios.traffic.declared_callers import callers_in
 from splitbrain.sim.campaign.result_store import Row
 
 PERIOD = 8
@@ -36,9 +35,7 @@ def is_episode_seed(scenario: Scenario, seed: int) -> bool:
 
 
 def skipped_episode_notes(scenario: Scenario) -> list[str]:
-    """Tell the reader of a pass if a class's callers have kept the episodes from running."""
-    if callers_in(scenario.kinds) and is_episode_seed(scenario, _POSITION):
-        return ["not tried: episodes, which find the deepest bugs, but cannot run callers"]
+    """Return no note, since callers no longer keep the episodes from running."""
     return []
 
 

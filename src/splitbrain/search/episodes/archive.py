@@ -99,7 +99,7 @@ class _Cells:
         if cell is None:
             cell = self._by_key[key] = _Cell()
         cell.visits += 1
-        if len(world.operations) > _MAX_CALLS:
+        if len(world.outside.invocations) > _MAX_CALLS:
             return
         if not cell.states:
             self.filled.append(cell)

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
-from itertools import chain
+from dataclasses import dataclass, fields, replace
 from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
 from splitbrain.protocols.contract import field_of
 from splitbrain.protocols.values import NodeId
+from splitbrain.scenarios.checks.user_defined.caller_checks import CALLERS
 from splitbrain.scenarios.model import CheckSpec
+from splitbrain.scenarios.traffic.declared_callers import is_caller
+from splitbrain.scenarios.traffic.drawn_calls import operations_in
 from splitbrain.search.episodes.stage import Stage
 from splitbrain.search.model_checking.checks import with_checks
 from splitbrain.sim.check.half_updates import copy_containers
@@ -28,7 +30,7 @@ if TYPE_CHECKING:
     from splitbrain.sim.cluster.node import Node
 
 
-_CHECKS_OF_EFFECTS = ("linearizable", "atomic-commit", "atomic-transactions")
+_CHECKS_OF_EFFECTS = ("linearizable", "atomic-commit", "atomic-transactions", CALLERS)
 """These read only calls, replies and observations."""
 
 
@@ -79,6 +81,9 @@ class Monitor:
     An invariant is evaluated after each step that may have changed its answer. A property of the
     history, such as linearizability, costs more than many steps, but its violations last. So it is
     evaluated only when `check_histories` is called.
+
+    Attributes:
+        callers_check: The check that a caller's failed ``assert`` violates, if it is listed.
     """
 
     def __init__(
@@ -102,6 +107,7 @@ class Monitor:
                 view.history = model.history
                 self._watches.append(_Watch(check, model, invariants, view))
         self._entries: list[Entries] = [()] * len(self._records)
+        self.callers_check = next((one for one in stage.checks if one.id == CALLERS), None)
         self.reads_state = any(check.id not in _CHECKS_OF_EFFECTS for check in stage.checks)
         own = (
             one for watch in self._watches if watch.check.id == "always" for one in watch.invariants
@@ -111,7 +117,7 @@ class Monitor:
     @property
     def is_idle(self) -> bool:
         """Whether no check could be translated."""
-        return not (self._watches or self._records)
+        return not (self._watches or self._records or self.callers_check)
 
     def save(self) -> Any:
         """Return all that the checks remember."""
@@ -173,7 +179,17 @@ def _fails(invariant: Property, view: _View) -> bool:
 
 def _blank_model(stage: Stage, processes: Mapping[NodeId, Any]) -> Model:
     """Describe the stage to `with_checks`, which infers a data type from the operations."""
-    calls: Iterable[Any] = (*stage.workload, *stage.reads, *chain(*stage.writes), *stage.spare)
-    operations = {next(iter(processes)): [call.operation for call in calls]}
+    calls = [call.operation for call in stage.calls if not is_caller(type(call.operation))]
+    if stage.has_callers:  # they may yield any operation
+        calls += map(_placeholder, operations_in(stage.scenario.kinds))
+    operations = {next(iter(processes)): calls}
     kinds = stage.scenario.kinds.named
     return Model(nodes=processes, operations=operations, crashes=1, kinds=kinds)
+
+
+def _placeholder(operation: type) -> Any:
+    """Return a call whose arguments are all None, even if its class would refuse them."""
+    call: Any = object.__new__(operation)
+    for field in fields(operation):
+        object.__setattr__(call, field.name, None)
+    return call

@@ -1,4 +1,4 @@
-"""The moves of an episode. Each becomes one or two lines of a scenario.
+"""The moves of an episode. Each becomes a few lines of a scenario, unless it only waits.
 
 Moves compare by identity, so that a message can name the move that sent it, and is recognized when
 the same moves are replayed with some left out.
@@ -53,10 +53,31 @@ class Restart:
 
 @dataclass(eq=False, slots=True)
 class Invocation:
-    """A call is made at a node, or a new client sends it to that server."""
+    """A call is made or a caller starts at a node, or a new client sends a command to that server.
 
-    node: NodeId
+    Attributes:
+        node: None if the client looks for a server itself, and turns to another after a timeout.
+        loses_answer: Whether the first message to the client is lost, so that it can ask again
+            for what has already taken effect.
+    """
+
+    node: NodeId | None
     call: Call
+    loses_answer: bool = False
 
 
-Move = Delivery | Timeout | Restart | Invocation
+@dataclass(eq=False, slots=True)
+class Retry:
+    """The client of an earlier command stops waiting, and sends its request again."""
+
+    invocation: Invocation
+
+
+@dataclass(eq=False, slots=True)
+class Resumption:
+    """Time passes until a caller has finished thinking or pausing, and goes on."""
+
+    invocation: Invocation
+
+
+Move = Delivery | Timeout | Restart | Invocation | Retry | Resumption

@@ -8,7 +8,16 @@ from typing import NamedTuple
 
 from splitbrain.scenarios.model import CheckSpec
 from splitbrain.search.episodes.monitor import Violation
-from splitbrain.search.episodes.moves import Delivery, Invocation, Move, Restart, Sent, Timeout
+from splitbrain.search.episodes.moves import (
+    Delivery,
+    Invocation,
+    Move,
+    Restart,
+    Resumption,
+    Retry,
+    Sent,
+    Timeout,
+)
 from splitbrain.search.episodes.world import Runaway, Saved, World
 
 _CHUNK_SIZES = (32, 16, 8, 4, 3, 2, 1)
@@ -26,12 +35,11 @@ class Played(NamedTuple):
 class Replayer:
     """Looks for the failure of one ``check`` in a world that has just booted.
 
-    With ``is_on_time``, no timer fires early: a timeout waits until its timer is due. A call for
-    which the user has written a time waits for that.
+    If the world's timers are on time, a call for which the user has written a time waits for that.
     """
 
-    def __init__(self, world: World, check: CheckSpec | None, *, is_on_time: bool = False) -> None:
-        self.world, self.is_on_time, self._check = world, is_on_time, check
+    def __init__(self, world: World, check: CheckSpec | None) -> None:
+        self.world, self._check = world, check
         self._start = world.save()
 
     def replay(self, moves: Sequence[Move], prefix: Sequence[Played] = ()) -> list[Played] | None:
@@ -52,18 +60,16 @@ class Replayer:
 
     def play(self, moves: Sequence[Move], played: list[Played]) -> None:
         """Play the moves that are still possible, and append them to ``played``."""
+        is_on_time = self.world.is_on_time
         for move in moves:
-            if self.is_on_time and isinstance(move, Invocation) and move.call.at_us is not None:
+            if is_on_time and isinstance(move, Invocation) and move.call.at_us is not None:
                 if self.world.now_us > move.call.at_us + _MAX_LATENESS_US:
                     continue
                 self.world.wait_until(move.call.at_us)
             sent = self._counterpart(move.sent) if isinstance(move, Delivery) else None
             if self._is_possible(move, sent):
                 played.append(Played(move, self.world.save(), sent))
-                if self.is_on_time and isinstance(move, Timeout):
-                    self.world.wait_for(move)
-                else:
-                    self.world.play(move, sent)
+                self.world.play(move, sent)
 
     def minimize(self, played: list[Played]) -> list[Played]:
         """Remove runs of moves for as long as the check still fails."""
@@ -97,6 +103,10 @@ class Replayer:
                 return sent is not None
             case Timeout():
                 return move.timer in self.world.timers[self.world.slots[move.node]]
+            case Retry():
+                return self.world.can_retry(move.invocation)
+            case Resumption():
+                return self.world.resumption_us(move.invocation) is not None
             case Invocation() | Restart():
                 return True
 

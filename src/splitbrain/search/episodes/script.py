@@ -11,13 +11,12 @@ from collections.abc import Iterator, Sequence
 from itertools import takewhile
 from typing import Any
 
-from splitbrain.protocols.values import SECOND
 from splitbrain.scenarios.model import Scenario, split_entry
 from splitbrain.scenarios.traffic.spec import ScriptedCall
-from splitbrain.search.episodes.moves import Delivery, Invocation, Restart, Timeout
+from splitbrain.search.episodes.moves import Delivery, Invocation, Restart, Retry, Timeout
 from splitbrain.search.episodes.replay import Played, Replayer
 from splitbrain.search.episodes.stage import SPARE_CALLS, Stage, is_safety_check
-from splitbrain.search.episodes.world import LATENCY_US, MOVE_US, World
+from splitbrain.search.episodes.world import LATENCY_US, MOVE_US, World, retry_timer
 from splitbrain.sim.units import format_duration
 from splitbrain.sim.validation import thaw_data
 
@@ -32,7 +31,6 @@ _TIMED_TRAFFIC_KEYS = (
     *("bursts", "calls", "also", "pinned"),
 )
 _LIVENESS = ("bound", "may_block")  # the parameters of a safety check that ask for more
-_DEFAULT_TIME_SCALE_US = SECOND // 4
 # The calm, in time scales: a pause for recovery, then one call in each, and time for the answers.
 _PAUSE, _CALM = 5, 30
 
@@ -47,11 +45,11 @@ def write_script(replayer: Replayer, played: Sequence[Played]) -> Raw:
     world = replayer.world
     stage, scenario = world.stage, world.stage.scenario
     calm_us = calm_start_us(played, world)
-    scale_us = scenario.time_scale_us or _DEFAULT_TIME_SCALE_US
+    scale_us = stage.time_scale_us
     calls_from_us = calm_us + _PAUSE * scale_us
     raw: Raw = {key: thaw_data(scenario.raw[key]) for key in _KEPT_KEYS if key in scenario.raw}
     raw["link"] = {"latency": format_duration(LATENCY_US), "fifo": stage.is_fifo}
-    raw["faults"] = [*_holds(world, calm_us), *_faults(replayer, played)]
+    raw["faults"] = [*_holds(world, calm_us), *_faults(world, played), *_lost_answers(world)]
     raw["workload"] = [*_workload(stage, played, calls_from_us, scale_us)]
     if scenario.traffic is not None:
         raw["traffic"] = _traffic(stage, played, calls_from_us, scale_us)
@@ -67,22 +65,32 @@ def _holds(world: World, until_us: int) -> Iterator[Raw]:
             yield {**period, "hold": {"from": node, "to": node}}
 
 
-def _faults(replayer: Replayer, played: Sequence[Played]) -> Iterator[Raw]:
+def _faults(world: World, played: Sequence[Played]) -> Iterator[Raw]:
     for index, (move, before, _) in enumerate(played):
         at = {"at": format_duration(before.now_us)}
         match move:
             case Delivery():
                 faults = [*_delivery(played, index)]
-            case Timeout() if not replayer.is_on_time:
-                timers = before.timers[replayer.world.slots[move.node]]
+            case Timeout() if not world.is_on_time:
+                timers = before.timers[world.slots[move.node]]
                 alike = [one for one in timers if type(one) is type(move.timer)]
                 skip = sorted(alike, key=timers.__getitem__).index(move.timer)
                 faults = [{**at, "fire": move.node, **_selection(move.timer, skip)}]
+            case Retry():
+                client = before.outside.clients[move.invocation]
+                timer = retry_timer(before.timers[world.slots[client]])
+                faults = [{**at, "fire": client, **_selection(timer, 0)}]
             case Restart():
                 faults = [{**at, "restart": move.node}]
             case _:
                 faults = []
         yield from ({**fault, "optional": True} for fault in faults)
+
+
+def _lost_answers(world: World) -> Iterator[Raw]:
+    for at_us, src, client in world.outside.lost_answers:
+        message = {"at": format_duration(at_us), "message": {"from": src, "to": client}}
+        yield {**message, "in_flight": True, "does": "drop", "optional": True}
 
 
 def _delivery(played: Sequence[Played], index: int) -> Iterator[Raw]:

@@ -16,17 +16,19 @@ from splitbrain.search.episodes.adversary import Adversary
 from splitbrain.search.episodes.archive import Archive
 from splitbrain.search.episodes.monitor import Violation
 from splitbrain.search.episodes.moves import Invocation, Timeout
+from splitbrain.search.episodes.options import with_small_options
 from splitbrain.search.episodes.replay import Played, Replayer
 from splitbrain.search.episodes.script import calm_start_us, write_script
 from splitbrain.search.episodes.stage import Stage, is_playable, timing_of
+from splitbrain.search.episodes.styles import Style, style_of
 from splitbrain.search.episodes.world import Runaway, World
 from splitbrain.sim.check.result import Violated
 
-_SIZES = (3, 3, 3, 3, 3, 3, 3, 4, 5)
 _MAX_DRAWS = 6
-_SHARE_HOLDING_OWN_MESSAGES = 0.5
 _SHARE_FROM_START = 0.2
-_EPISODES_FROM_START, _EPISODES_FROM_ARCHIVE = (4, 12, 40), (2, 4, 8)
+_SHARE_OF_DUELS = 0.7  # of the rollouts, which are much shorter than the others
+_SHARE_OPENING_DUELS = 0.7  # where only one value is ever chosen, a later duel is in vain
+_SHARE_HOLDING_OWN_MESSAGES = 0.5
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,15 +53,16 @@ def play_episodes(scenario: Scenario, seed: int, steps: int) -> Outcome:
 
     The search is limited by a number of ``steps``, which unlike a time repeats on any machine.
     """
-    rng = Random(f"episodes {seed}")
-    if not is_playable(scenario) or (drawn := _draw_scenario(scenario, rng)) is None:
+    rng, style = Random(f"episodes {seed}"), style_of(seed)
+    if not is_playable(scenario) or (drawn := _draw_scenario(scenario, rng, style)) is None:
         return Outcome()
-    stage = Stage.of(drawn, seed, scenario)
+    stage = Stage.of(with_small_options(drawn, scenario, rng), seed, scenario)
     holds_own_messages = rng.random() < _SHARE_HOLDING_OWN_MESSAGES
+    is_on_time = rng.random() < style.share_on_time and timing_of(stage.scenario) == "undeclared"
     n_steps = n_unconfirmed = 0
     while stage.checks and n_steps < steps:
-        world = World(stage, holds_own_messages=holds_own_messages)
-        violation = _search(world, rng, steps - n_steps)
+        world = World(stage, holds_own_messages=holds_own_messages, is_on_time=is_on_time)
+        violation = _search(world, rng, style, steps - n_steps)
         n_steps += world.n_steps
         if violation is None:
             break
@@ -74,12 +77,12 @@ def play_episodes(scenario: Scenario, seed: int, steps: int) -> Outcome:
     return Outcome(n_steps, n_unconfirmed)
 
 
-def _draw_scenario(scenario: Scenario, rng: Random) -> Scenario | None:
+def _draw_scenario(scenario: Scenario, rng: Random, style: Style) -> Scenario | None:
     """Return what the search draws for some seed, preferably with a small number of nodes.
 
     So the episodes get the search's options and calls, and whatever the user has overridden.
     """
-    wanted = rng.choice(_SIZES)
+    wanted = rng.choice(style.sizes)
     candidates = []
     for _ in range(_MAX_DRAWS):
         with suppress(ScenarioError):  # the ordinary seeds report an invalid draw
@@ -91,23 +94,31 @@ def _draw_scenario(scenario: Scenario, rng: Random) -> Scenario | None:
     return min(candidates, key=lambda one: (len(one.nodes) < 3, len(one.nodes)), default=None)
 
 
-def _search(world: World, rng: Random, steps: int) -> Violation | None:
+def _search(world: World, rng: Random, style: Style, steps: int) -> Violation | None:
     """Play rollouts until a check fails, and leave the world in that state."""
     if world.monitor.is_idle:
         return None
     try:
         world.boot()
-        start, adversary, archive = world.save(), Adversary(world, rng), Archive(world, rng)
-        adversary.after_move = archive.after_move
+        start, adversary, archive = world.save(), Adversary(world, rng, style), Archive(world, rng)
+        adversary.group.after_move = archive.after_move
         while world.n_steps < steps:
-            saved = archive.pick() if rng.random() > _SHARE_FROM_START else None
+            is_duel = style.duel is not None and rng.random() < _SHARE_OF_DUELS
+            share_from_start = _SHARE_OPENING_DUELS if is_duel else _SHARE_FROM_START
+            saved = archive.pick() if rng.random() > share_from_start else None
             world.load(saved or start)
             world.n_steps += 1  # so that the search ends even if no node has anything to do
             adversary.draw_habits()
-            for _ in range(rng.choice(_EPISODES_FROM_ARCHIVE if saved else _EPISODES_FROM_START)):
-                adversary.play_episode()
-                archive.after_episode()
-            adversary.play_ending()
+            with suppress(Runaway):  # such as a caller that polls all through another's pause
+                if is_duel:
+                    adversary.play_duel(is_opening=saved is None)
+                    archive.after_episode()
+                else:
+                    lengths = style.episodes_from_archive if saved else style.episodes_from_start
+                    for _ in range(rng.choice(lengths)):
+                        adversary.play_episode()
+                        archive.after_episode()
+                adversary.play_ending()
             world.monitor.check_histories()
     except Violation as violation:
         return violation
@@ -120,32 +131,33 @@ def _confirmed_scripts(world: World, violation: Violation) -> Iterator[tuple[dic
     """Yield the scripts of a find that fail, each with `Outcome.needs_early_timeout`."""
     stage, moves = world.stage, world.moves()
 
-    def replayer(*, holds_own_messages: bool, is_on_time: bool = False) -> Replayer:
-        fresh = World(stage, holds_own_messages=holds_own_messages)
+    def replayer(*, holds_own_messages: bool, is_on_time: bool = world.is_on_time) -> Replayer:
+        fresh = World(stage, holds_own_messages=holds_own_messages, is_on_time=is_on_time)
         fresh.boot()
-        return Replayer(fresh, violation.check, is_on_time=is_on_time)
+        return Replayer(fresh, violation.check)
 
     if not moves:  # the seed's ordinary run has booted the nodes too
         return
-    early = replayer(holds_own_messages=world.holds_own_messages)
-    if not (played := early.replay(moves)):
+    first = replayer(holds_own_messages=world.holds_own_messages)
+    if not (played := first.replay(moves)):
         return
-    played = early.minimize(played)
+    played = first.minimize(played)
     if world.holds_own_messages:  # a story is easier to believe without that
         prompt = replayer(holds_own_messages=False)
         if simpler := prompt.replay([one.move for one in played]):
-            early, played = prompt, prompt.minimize(simpler)
+            first, played = prompt, prompt.minimize(simpler)
     moves = [one.move for one in played]
     has_timeout = any(isinstance(move, Timeout) for move in moves)
     moves_call = any(isinstance(move, Invocation) and move.call.at_us is not None for move in moves)
-    is_doubtful = (has_timeout or moves_call) and timing_of(stage.scenario) == "undeclared"
+    may_be_early = (has_timeout or moves_call) and not world.is_on_time
+    is_doubtful = may_be_early and timing_of(stage.scenario) == "undeclared"
     if is_doubtful:
-        punctual = replayer(holds_own_messages=early.world.holds_own_messages, is_on_time=True)
+        punctual = replayer(holds_own_messages=first.world.holds_own_messages, is_on_time=True)
         if (on_time := punctual.replay(moves)) and (script := _confirmed_script(punctual, on_time)):
             yield script, False
         if not has_timeout:  # the user's times rule this failure out
             return
-    if script := _confirmed_script(early, played):
+    if script := _confirmed_script(first, played):
         yield script, is_doubtful
 
 

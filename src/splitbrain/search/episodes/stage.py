@@ -4,18 +4,20 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, fields, replace
+from itertools import chain
 from random import Random
 from typing import Any, Literal, NamedTuple
 
 from splitbrain.protocols.assumptions import may_rely_on_timing
 from splitbrain.protocols.machines import is_read_only
-from splitbrain.protocols.values import NodeId
+from splitbrain.protocols.values import SECOND, NodeId
 from splitbrain.scenarios.checks.recovery.service_limits import has_leases
+from splitbrain.scenarios.checks.user_defined.caller_checks import CALLERS
 from splitbrain.scenarios.model import CheckSpec, Scenario
 from splitbrain.scenarios.reading.draw_syntax import DRAWN_CALLS
 from splitbrain.scenarios.reading.environments import fixed_paths
 from splitbrain.scenarios.reading.fault_model import FaultModel, fault_model
-from splitbrain.scenarios.traffic.declared_callers import callers_in
+from splitbrain.scenarios.traffic.declared_callers import is_caller
 from splitbrain.scenarios.traffic.drawn_calls import DrawnCall, draw_calls, found_payloads
 from splitbrain.scenarios.traffic.membership_roles import roles_in
 from splitbrain.scenarios.traffic.spec import Traffic, WorkItem
@@ -25,25 +27,30 @@ from splitbrain.scenarios.traffic.workload import (
     operation_class,
     substitute_index,
 )
+from splitbrain.sim.units import format_duration
 from splitbrain.sim.validation import thaw_data
 
 SAFETY_CHECKS = (
     *("always", "linearizable", "replicated-log", "agreement", "mutual-exclusion"),
-    *("atomic-commit", "atomic-transactions"),
+    *("atomic-commit", "atomic-transactions", CALLERS),
 )
 """The checks that episodes evaluate, less any time bound."""
 CLIENTS = 12
 """The most commands in one execution. Each has a client of its own, so none waits for another."""
 SPARE_CALLS = 10
 """The most calls in the calm after a find."""
+_DEFAULT_TIME_SCALE_US = SECOND // 4
 _COMMANDS = 60  # enough for a few of each type
 _REPETITIONS = 8  # of one entry of the workload
+_THINKS_US = (103, 503, 2_003, None)
+"""How long a drawn caller thinks: for tens or hundreds of moves, so that others can overtake it
+before any timer is due, or as long as was drawn. The last digit puts its steps between moves."""
 
 Timing = Literal["irrelevant", "undeclared", "needed"]
 
 
 class Call(NamedTuple):
-    """An operation that an episode may invoke.
+    """An operation that an episode may invoke, or the record of a caller that it may start.
 
     Attributes:
         nodes: The nodes that may get it.
@@ -114,6 +121,27 @@ class Stage:
         return tuple(f"c{number + 2}" for number in range(count))
 
     @property
+    def time_scale_us(self) -> int:
+        """The scenario's time scale, or a default."""
+        return self.scenario.time_scale_us or _DEFAULT_TIME_SCALE_US
+
+    @property
+    def calls(self) -> tuple[Call, ...]:
+        """All that the episodes or the calm may invoke."""
+        return (*self.workload, *self.reads, *chain(*self.writes), *self.spare)
+
+    @property
+    def has_callers(self) -> bool:
+        """Whether any of the calls starts a caller."""
+        return any(is_caller(type(call.operation)) for call in self.calls)
+
+    @property
+    def has_retries(self) -> bool:
+        """Whether there are clients, and they may send a request more than once."""
+        traffic = self.scenario.traffic
+        return traffic is not None and traffic.options.attempts_max != 1
+
+    @property
     def is_fifo(self) -> bool:
         """Whether each link must deliver its messages in order."""
         link = self.scenario.topology.common_link_spec
@@ -141,7 +169,6 @@ def is_playable(scenario: Scenario) -> bool:
     traffic = scenario.traffic
     return (
         not (scenario.kinds.has_programs or scenario.simpy or scenario.raw.get("topology"))
-        and not callers_in(scenario.kinds)  # episodes reorder and drop calls, as no caller would
         and (traffic is None or type(traffic) is Traffic)
         and any(map(is_safety_check, scenario.checks))
         and timing_of(scenario) != "needed"
@@ -180,7 +207,18 @@ def _draw_calls(scenario: Scenario, rng: Random) -> list[Call]:
     while len(drawn) < CLIENTS + 2 * SPARE_CALLS:  # one draw, or two values might be equal
         payloads = found_payloads(scenario.raw)
         drawn = draw_calls(scenario.kinds, scenario.duration_us, 0, rng, payloads)
-    return [_call(scenario, replace(item, node=None), entry, 1) for item, entry in drawn]
+    calls = [_call(scenario, replace(item, node=None), entry, 1) for item, entry in drawn]
+    hurried = (_hurried(call, rng) for call in calls[:-SPARE_CALLS])
+    return [*hurried, *calls[-SPARE_CALLS:]]
+
+
+def _hurried(call: Call, rng: Random) -> Call:
+    """Let most callers think only briefly. Any other call stays as it is."""
+    if not is_caller(type(call.operation)) or (think_us := rng.choice(_THINKS_US)) is None:
+        return call
+    assert call.entry is not None
+    entry = {**call.entry, "with": {**call.entry["with"], "think": format_duration(think_us)}}
+    return call._replace(operation=replace(call.operation, think_us=think_us), entry=entry)
 
 
 def _call(scenario: Scenario, item: WorkItem, entry: Mapping[str, Any], number: int) -> Call:

@@ -8,13 +8,15 @@ random delay and choice from the same stream.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 from heapq import heappop, heappush
 from typing import Any, NamedTuple, TypeVar
 
 from splitbrain.protocols.api import Context, Delay
-from splitbrain.protocols.client import Outcome
+from splitbrain.protocols.client import Outcome, info
+from splitbrain.protocols.clients.timers import RequestTimeout, RetryDue
+from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.step import (
     Effect,
     Event,
@@ -31,8 +33,19 @@ from splitbrain.protocols.step import (
 )
 from splitbrain.protocols.values import NodeId, Signed, make_signed
 from splitbrain.scenarios.traffic.client_processes import Directions, client_process
+from splitbrain.scenarios.traffic.declared_callers import is_caller
+from splitbrain.search.episodes.callers import ENDED, CallerState, next_yield
 from splitbrain.search.episodes.monitor import Host, Monitor, Violation
-from splitbrain.search.episodes.moves import Delivery, Invocation, Move, Restart, Sent, Timeout
+from splitbrain.search.episodes.moves import (
+    Delivery,
+    Invocation,
+    Move,
+    Restart,
+    Resumption,
+    Retry,
+    Sent,
+    Timeout,
+)
 from splitbrain.search.episodes.stage import Stage
 from splitbrain.sim.cluster import OperationRecord
 from splitbrain.sim.explore.processes import Processes
@@ -47,6 +60,7 @@ LATENCY_US = 1
 """The latency of every link, which only the clients' messages experience."""
 _NEVER_US = 1 << 62
 _MAX_STEPS_PER_MOVE = 2_000
+_MAX_OPERATIONS = 100  # only a caller that loops makes so many
 
 Observer = Callable[[int, Event, Snapshot, Snapshot], None]
 """Receives a server's index, an event that has changed it, and its state before and after."""
@@ -63,6 +77,32 @@ class Path(NamedTuple):
     move: Move
 
 
+class LostAnswer(NamedTuple):
+    """A message to a client that was lost just before it would have arrived, at ``at_us``."""
+
+    at_us: int
+    src: NodeId
+    dst: NodeId
+
+
+class Outside(NamedTuple):
+    """What the clients and callers have been told to do, and how far they have come.
+
+    Attributes:
+        invocations: The moves of that type so far.
+        clients: The client of each move that was a command.
+        directions: The server to which a command is sent, by the id of its operation.
+        unheard: The clients whose next message will be lost.
+    """
+
+    invocations: tuple[Invocation, ...] = ()
+    clients: Mapping[Invocation, NodeId] = {}
+    directions: Mapping[int, NodeId] = {}
+    unheard: frozenset[NodeId] = frozenset()
+    lost_answers: tuple[LostAnswer, ...] = ()
+    callers: tuple[CallerState, ...] = ()
+
+
 class Saved(NamedTuple):
     """A state of the world. Nothing in it is ever modified."""
 
@@ -72,6 +112,7 @@ class Saved(NamedTuple):
     pending: tuple[Sent, ...]
     delivered: tuple[Sent, ...]
     operations: tuple[OperationRecord, ...]
+    outside: Outside
     path: Path | None
     now_us: int
     monitor: Any
@@ -82,6 +123,7 @@ class World(Context):
 
     Args:
         holds_own_messages: Whether a server's messages to itself wait for a move too.
+        is_on_time: Whether a timeout waits until its timer is due, instead of firing it early.
 
     Attributes:
         states: Each node's state, by its index in ``slots``. The servers come first.
@@ -92,8 +134,8 @@ class World(Context):
         n_steps: The steps of all executions so far.
     """
 
-    def __init__(self, stage: Stage, *, holds_own_messages: bool) -> None:
-        self.stage, self.holds_own_messages = stage, holds_own_messages
+    def __init__(self, stage: Stage, *, holds_own_messages: bool, is_on_time: bool = False) -> None:
+        self.stage, self.holds_own_messages, self.is_on_time = stage, holds_own_messages, is_on_time
         scenario = stage.scenario
         self.servers = scenario.nodes
         self._names = (*self.servers, *stage.clients)
@@ -105,6 +147,7 @@ class World(Context):
         self.pending: list[Sent] = []
         self.delivered: list[Sent] = []
         self.operations: list[OperationRecord] = []
+        self.outside = Outside()
         self.path: Path | None = None
         self.now_us = self.n_steps = 0
         self.observer: Observer | None = None
@@ -151,6 +194,7 @@ class World(Context):
             tuple(self.pending),
             tuple(self.delivered),
             tuple(self.operations),
+            self.outside,
             self.path,
             self.now_us,
             self.monitor.save(),
@@ -162,6 +206,7 @@ class World(Context):
         self.pending, self.delivered = list(saved.pending), list(saved.delivered)
         self.operations[:] = saved.operations  # the monitor has this list
         self._n_draws, self.path, self.now_us = list(saved.n_draws), saved.path, saved.now_us
+        self._set_outside(saved.outside)
         self._first_due_us = 0
         self._in_transit.clear()
         self.monitor.load(saved.monitor)
@@ -180,10 +225,23 @@ class World(Context):
         """Return the messages that are held back or on their way."""
         return [*self.pending, *(Envelope(*entry[2:]) for entry in self._in_transit)]
 
-    def free_client(self) -> NodeId | None:
-        """Return the client that makes the next command, or None if all have made theirs."""
-        used = sum(record.node not in self.servers for record in self.operations)
-        return self.stage.clients[used] if used < len(self.stage.clients) else None
+    def due_us(self, timeout: Timeout) -> int:
+        """Return when a pending timer would fire by itself."""
+        return self.timers[self.slots[timeout.node]][timeout.timer]
+
+    def can_retry(self, invocation: Invocation) -> bool:
+        """Return whether a move's client is waiting to send its command again."""
+        client = self.outside.clients.get(invocation)
+        return client is not None and retry_timer(self.timers[self.slots[client]]) is not None
+
+    def resumption_us(self, invocation: Invocation) -> int | None:
+        """Return when the caller that a move has started goes on, or None if it is not due."""
+        return next((one.due_us for one in self.outside.callers if one.start is invocation), None)
+
+    def _set_outside(self, outside: Outside) -> None:
+        self.outside = outside
+        self._directions.servers.clear()  # the clients have this dictionary
+        self._directions.servers.update(outside.directions)
 
     # -- moves --------------------------------------------------------------------------------
 
@@ -193,26 +251,27 @@ class World(Context):
         In a replay, ``sent`` is the message that stands for the one that a delivery names.
 
         Raises:
-            Violation: If an invariant fails or a handler raises.
+            Violation: If an invariant fails, or a handler or a caller raises.
         """
         self.path = Path(self.path, move)
         next_move_us = self.now_us + MOVE_US
         match move:
             case Delivery():
                 self._deliver(sent or move.sent, move.escape)
+            case Timeout() if self.is_on_time:
+                next_move_us = _move_after(self.due_us(move)) + MOVE_US
             case Timeout():
                 self._fire(self.slots[move.node], move.timer)
             case Restart():
                 self._restart(self.slots[move.node])
             case Invocation():
                 self._invoke(move)
+            case Retry():
+                slot = self.slots[self.outside.clients[move.invocation]]
+                self._fire(slot, retry_timer(self.timers[slot]))
+            case Resumption():
+                next_move_us = _move_after(self.resumption_us(move.invocation) or self.now_us)
         self._run_until(next_move_us)
-
-    def wait_for(self, move: Timeout) -> None:
-        """Let time pass until a timer fires by itself, after all that are due earlier."""
-        self.path = Path(self.path, move)
-        due_us = self.timers[self.slots[move.node]][move.timer]
-        self._run_until(due_us + 2 * MOVE_US - due_us % MOVE_US)
 
     def wait_until(self, at_us: int) -> None:
         """Let time pass, and the timers fire that are due meanwhile."""
@@ -246,15 +305,89 @@ class World(Context):
         for index, record in enumerate(self.operations):
             if record.node == node and record.outcome is None:
                 self.operations[index] = replace(record, crashed=True)
+                self._tell_caller(index, info(f"{node} crashed"))
         self._step(slot, Start())
 
     def _invoke(self, move: Invocation) -> None:
-        number, node = len(self.operations), move.node
-        if move.call.entry is None:
-            self._directions.servers[number] = node
-            node = self.free_client() or ""
-        self.operations.append(OperationRecord(number, node, move.call.operation, self.now_us))
-        self._step(self.slots[node], Invoke(number, move.call.operation))
+        operation = move.call.operation
+        self.outside = self.outside._replace(invocations=(*self.outside.invocations, move))
+        if is_caller(type(operation)):
+            self.outside = self.outside._replace(callers=(*self.outside.callers, CallerState(move)))
+            self._resume_caller(len(self.outside.callers) - 1)
+        elif move.call.entry is None:
+            self._call(self._engage_client(move), operation)
+        else:
+            assert move.node is not None
+            self._call(move.node, operation)
+
+    def _call(self, node: NodeId, operation: Any) -> None:
+        number = len(self.operations)
+        self.operations.append(OperationRecord(number, node, operation, self.now_us))
+        self._step(self.slots[node], Invoke(number, operation))
+
+    # -- clients and callers ------------------------------------------------------------------
+
+    def _engage_client(self, move: Invocation) -> NodeId:
+        """Return the next unused client, and prepare it for a command."""
+        outside = self.outside
+        client = self.stage.clients[len(outside.clients)]
+        outside = outside._replace(clients={**outside.clients, move: client})
+        if move.node is not None:
+            directions = {**outside.directions, len(self.operations): move.node}
+            outside = outside._replace(directions=directions)
+        if move.loses_answer:
+            outside = outside._replace(unheard=outside.unheard | {client})
+        self._set_outside(outside)
+        return client
+
+    def _lose_answer(self, src: NodeId, client: NodeId) -> None:
+        lost = (*self.outside.lost_answers, LostAnswer(self.now_us + LATENCY_US, src, client))
+        unheard = self.outside.unheard - {client}
+        self.outside = self.outside._replace(unheard=unheard, lost_answers=lost)
+
+    def _set_caller(self, index: int, caller: CallerState) -> None:
+        callers = self.outside.callers
+        self.outside = self.outside._replace(
+            callers=(*callers[:index], caller, *callers[index + 1 :])
+        )
+        if caller.due_us is not None:
+            self._first_due_us = min(self._first_due_us, caller.due_us)
+
+    def _tell_caller(self, operation: int, outcome: Outcome) -> None:
+        for index, caller in enumerate(self.outside.callers):
+            if caller.awaited == operation:
+                self._set_caller(index, caller.thinking(outcome, self.now_us))
+
+    def _resume_caller(self, index: int) -> None:
+        """Run a caller until its next ``yield``, and do what that asks for."""
+        self.n_steps += 1
+        caller = self.outside.callers[index]._replace(due_us=None)
+        try:
+            wanted = next_yield(caller)
+        except AssertionError as error:
+            raise Violation(self.monitor.callers_check) from error
+        except Exception as error:
+            raise Violation(None) from error
+        if wanted is ENDED:
+            self._set_caller(index, caller)
+        elif type(wanted) is int and wanted >= 0:
+            self._set_caller(index, caller.pausing(self.now_us + wanted))
+        elif len(self.operations) >= _MAX_OPERATIONS:
+            raise Runaway
+        else:
+            self._set_caller(index, caller.calling(len(self.operations)))
+            self._call(*self._addressed(wanted, caller.start.node))
+
+    def _addressed(self, wanted: Any, home: NodeId | None) -> tuple[NodeId, Any]:
+        """Return the node and the operation for which a caller at ``home`` has asked."""
+        node, operation = wanted if type(wanted) is tuple and len(wanted) == 2 else (None, wanted)
+        live = zip(self.servers, self.processes.live, strict=False)
+        able = [name for name, one in live if type(operation) in spec_of(type(one)).operations]
+        if node is None and able:
+            node = home if home in able else able[self.servers.index(home) % len(able)]
+        if node not in able:
+            raise Violation(None)  # the simulator says what is wrong with it
+        return node, operation
 
     # -- steps --------------------------------------------------------------------------------
 
@@ -267,12 +400,14 @@ class World(Context):
             if in_transit and in_transit[0][0] <= self._first_due_us:
                 self.now_us, _, src, dst, message = heappop(in_transit)
                 self._step(self.slots[dst], Receive(src, message))
+                if self.now_us >= end_us:  # a client is asking one server after another
+                    end_us = _move_after(self.now_us)
             else:
                 self._fire_if_due()
         self.now_us = max(self.now_us, end_us)
 
     def _fire_if_due(self) -> None:
-        """Fire a timer that is due at ``_first_due_us``, or else correct that time."""
+        """Run a timer or a caller that is due at ``_first_due_us``, or else correct that time."""
         earliest_us = _NEVER_US
         for slot, timers in enumerate(self.timers):
             for timer, due_us in timers.items():
@@ -280,6 +415,12 @@ class World(Context):
                     self.now_us = max(self.now_us, due_us)
                     return self._fire(slot, timer)
                 earliest_us = min(earliest_us, due_us)
+        for index, caller in enumerate(self.outside.callers):
+            if caller.due_us is not None:
+                if caller.due_us <= self._first_due_us:
+                    self.now_us = max(self.now_us, caller.due_us)
+                    return self._resume_caller(index)
+                earliest_us = min(earliest_us, caller.due_us)
         self._first_due_us = earliest_us
 
     def _run_handler(self, slot: int, event: Event) -> None:
@@ -306,6 +447,13 @@ class World(Context):
         if has_changed and self.observer is not None:
             self.observer(slot, event, before, after)
 
+    def _is_cut_off(self) -> bool:
+        """Count a message or a reply, and return whether a crash within the step precedes it."""
+        if self._sends_left is None:
+            return False
+        self._sends_left -= 1
+        return self._sends_left < 0
+
     def _draw(self) -> float:
         """Return the next number of the node's random stream in this execution."""
         slot = self._slot
@@ -318,10 +466,8 @@ class World(Context):
     # -- the handlers' context ----------------------------------------------------------------
 
     def send(self, dst: NodeId, message: object, /) -> None:
-        if self._sends_left is not None:
-            self._sends_left -= 1
-            if self._sends_left < 0:
-                return
+        if self._is_cut_off():
+            return
         src, n_servers = self._names[self._slot], len(self.servers)
         is_between_servers = self._slot < n_servers and self.slots[dst] < n_servers
         if is_between_servers and (src != dst or self.holds_own_messages):
@@ -329,18 +475,21 @@ class World(Context):
             cause = None if self.path is None else self.path.move
             self.pending.append(Sent(number, cause, src, dst, message))
             return
+        if dst in self.outside.unheard:
+            self._lose_answer(src, dst)
+            return
         self._n_in_transit += 1
         due_us = self.now_us if src == dst else self.now_us + LATENCY_US
         heappush(self._in_transit, (due_us, self._n_in_transit, src, dst, message))
 
     def reply(self, operation: int, outcome: Outcome, /) -> None:
         record = self.operations[operation]
-        is_cut_off = self._sends_left is not None and self._sends_left < 0
-        if record.outcome is None and not is_cut_off:
+        if not self._is_cut_off() and record.outcome is None:
             self.operations[operation] = OperationRecord(
                 operation, record.node, record.call, record.invoked_us, self.now_us, outcome
             )
             self._effects.append(Reply(operation, outcome))
+            self._tell_caller(operation, outcome)
 
     def set_timer(self, timer: object, /, after: Delay) -> None:
         if isinstance(after, tuple):
@@ -366,3 +515,12 @@ class World(Context):
 
     def now(self) -> int:
         return self.now_us
+
+
+def retry_timer(timers: Iterable[Any]) -> Any:
+    """Return the one of a client's timers on which it tries again, or None."""
+    return next((one for one in timers if isinstance(one, RequestTimeout | RetryDue)), None)
+
+
+def _move_after(at_us: int) -> int:
+    return at_us + MOVE_US - at_us % MOVE_US
