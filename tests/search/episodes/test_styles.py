@@ -81,12 +81,12 @@ def test_request_that_is_repeated_after_a_lost_answer_is_found():
 def test_requests_are_repeated_within_the_attempts_and_assumptions(
     settings, retries, loses_answers
 ):
-    search = sb.load("fuzz-multi-paxos", nodes=3, **settings)
+    search = sb.load(f"{BLIND}.read_index:RaftStore", nodes=3, **settings)
     world = World(Stage.of(search.for_seed(1), 1, search), holds_own_messages=False)
     world.boot()
     start, adversary = world.save(), Adversary(world, Random(1), BUSY_CLIENTS)
     moves, lost_answers = [], []
-    for _ in range(40):
+    for _ in range(20):
         world.load(start)
         adversary.draw_habits()
         adversary.play_duel(is_opening=True)

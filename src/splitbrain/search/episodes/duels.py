@@ -66,11 +66,17 @@ class Duels:
         group.habits.other_quorum = 1
         group.draw(needs_quorum=True)
         first, since = self._attempt()
+        if is_burst := has_leader and rng.random() < 0.3:  # a follower may then see a gap
+            group.call("write", nodes=[first], is_plain=True)
         stops = (0, 0, 0, 1, 2) if has_leader else (0, 1, 2, 2, 2, 4)
         group.talk(rounds=rng.choice(stops))
         until = group.begin()
-        if first in group.restartable and rng.random() < 0.3:
-            self._start_over(first, since)
+        starts_over = first in group.restartable and rng.random() < 0.25
+        told = self._tell_one(since) if starts_over or is_burst else []
+        if starts_over:  # it is its own rival
+            group.play(Restart(first))
+            group.draw(needs_quorum=True, avoiding=told)
+            group.put_first(first)
         else:
             group.draw(needs_quorum=True, avoiding=[first])
         rival, _ = self._attempt(after_election=has_leader and rng.random() < 0.8)
@@ -107,7 +113,7 @@ class Duels:
         else:
             self._fire_all(node)
         for _ in range(_ELECTION_TRIALS):
-            self._elect(self._draw_election(), ALL_ROUNDS, candidate=node)
+            self._elect(self._draw_election(), ALL_ROUNDS)
             saved = world.save()
             is_taken = group.call("write", nodes=[node], is_plain=True) is not None
             world.load(saved)
@@ -123,16 +129,13 @@ class Duels:
                 group.play(Timeout(node, timer))
                 group.talk()
 
-    def _start_over(self, node: NodeId, since: int) -> None:
-        """Let a node be its own rival: it tells one other, restarts, and turns to the rest."""
-        group, told = self._group, []
-        if unheard := [one for one in self._world.pending if one.number >= since]:
-            sent = self._rng.choice(unheard[-len(self._world.servers) :])
-            group.deliver(sent)
-            told.append(sent.dst)
-        group.play(Restart(node))
-        group.draw(needs_quorum=True, avoiding=told)
-        group.put_first(node)
+    def _tell_one(self, since: int) -> list[NodeId]:
+        """Deliver one of the last messages that an attempt has left, and return its receiver."""
+        if not (unheard := [one for one in self._world.pending if one.number >= since]):
+            return []
+        sent = self._rng.choice(unheard[-len(self._world.servers) :])
+        self._group.deliver(sent)
+        return [sent.dst]
 
     def overtake(self) -> None:
         """Let a rival group complete writes, while a node still waits for the messages of a call.
@@ -223,22 +226,12 @@ class Duels:
         timer = type(content_of(rng.choice(timers))) if timers else None
         return _Election(timer, rng.choice(_OTHERS))
 
-    def _elect(self, election: _Election, rounds: int, candidate: NodeId | None = None) -> None:
-        group, world = self._group, self._world
-        timeouts = [
-            Timeout(node, self._rng.choice(timers))
-            for node in group.nodes
-            if (timers := group.timers_of(node, election.timer))
-        ]
-        if world.is_on_time:  # the first that is due can act alone, and the last after the others
-            timeouts.sort(key=world.due_us, reverse=election.others != "calm")
-        timeouts.sort(key=lambda timeout: timeout.node != candidate)
-        if timeouts:
-            group.put_first(timeouts[0].node)
+    def _elect(self, election: _Election, rounds: int) -> None:
+        group = self._group
         group.begin()
-        for timeout in reversed(timeouts[:1] if election.others == "calm" else timeouts):
+        for node in reversed(group.nodes[:1] if election.others == "calm" else group.nodes):
             if election.others == "unheard":
                 group.begin()
-            if timeout.timer in group.timers_of(timeout.node):
-                group.play(timeout)
+            if timers := group.timers_of(node, election.timer):
+                group.play(Timeout(node, self._rng.choice(timers)))
         group.talk(rounds=rounds)

@@ -23,7 +23,6 @@ ALL_ROUNDS = 20
 _DELIVERIES_PER_NODE = 12  # in one exchange
 _SHARE_ANY_SIZE = 0.15
 _SHARE_LOST_ANSWERS, _SHARE_ANY_SERVER = 0.4, 0.15  # of the commands that may be repeated
-_MAX_WAIT = 8  # for a timer that must be on time, in time scales; heartbeats fill a longer one
 
 
 @dataclass(slots=True)
@@ -172,14 +171,9 @@ class Group:
     # -- timers and calls ---------------------------------------------------------------------
 
     def timers_of(self, node: NodeId, kind: type | None = None) -> list[Any]:
-        """Return the timers of a node that can fire now, or only those of one ``kind``."""
-        world = self.world
-        due_us = world.timers[world.slots[node]]
-        timers = [one for one in due_us if kind is None or type(content_of(one)) is kind]
-        if not world.is_on_time:
-            return timers
-        latest_us = world.now_us + _MAX_WAIT * self.stage.time_scale_us
-        return [one for one in timers if due_us[one] <= latest_us]
+        """Return a node's pending timers, or only those of one ``kind``."""
+        timers = self.world.timers[self.world.slots[node]]
+        return [one for one in timers if kind is None or type(content_of(one)) is kind]
 
     def call(
         self, purpose: Purpose = "any", *, nodes: Sequence[NodeId] = (), is_plain: bool = False

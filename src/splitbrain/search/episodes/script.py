@@ -11,6 +11,7 @@ from collections.abc import Iterator, Sequence
 from itertools import takewhile
 from typing import Any
 
+from splitbrain.protocols.values import SECOND
 from splitbrain.scenarios.model import Scenario, split_entry
 from splitbrain.scenarios.traffic.spec import ScriptedCall
 from splitbrain.search.episodes.moves import Delivery, Invocation, Restart, Retry, Timeout
@@ -31,6 +32,7 @@ _TIMED_TRAFFIC_KEYS = (
     *("bursts", "calls", "also", "pinned"),
 )
 _LIVENESS = ("bound", "may_block")  # the parameters of a safety check that ask for more
+_DEFAULT_TIME_SCALE_US = SECOND // 4
 # The calm, in time scales: a pause for recovery, then one call in each, and time for the answers.
 _PAUSE, _CALM = 5, 30
 
@@ -45,7 +47,7 @@ def write_script(replayer: Replayer, played: Sequence[Played]) -> Raw:
     world = replayer.world
     stage, scenario = world.stage, world.stage.scenario
     calm_us = calm_start_us(played, world)
-    scale_us = stage.time_scale_us
+    scale_us = scenario.time_scale_us or _DEFAULT_TIME_SCALE_US
     calls_from_us = calm_us + _PAUSE * scale_us
     raw: Raw = {key: thaw_data(scenario.raw[key]) for key in _KEPT_KEYS if key in scenario.raw}
     raw["link"] = {"latency": format_duration(LATENCY_US), "fifo": stage.is_fifo}

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from random import Random
 from typing import Any
 
 from splitbrain.scenarios.loader import from_value
-from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.model import CheckSpec, Scenario
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.search.episodes.adversary import Adversary
@@ -17,6 +17,7 @@ from splitbrain.search.episodes.archive import Archive
 from splitbrain.search.episodes.monitor import Violation
 from splitbrain.search.episodes.moves import Invocation, Timeout
 from splitbrain.search.episodes.options import with_small_options
+from splitbrain.search.episodes.recasting import recastings
 from splitbrain.search.episodes.replay import Played, Replayer
 from splitbrain.search.episodes.script import calm_start_us, write_script
 from splitbrain.search.episodes.stage import Stage, is_playable, timing_of
@@ -26,7 +27,7 @@ from splitbrain.sim.check.result import Violated
 
 _MAX_DRAWS = 6
 _SHARE_FROM_START = 0.2
-_SHARE_OF_DUELS = 0.7  # of the rollouts, which are much shorter than the others
+_SHARE_OF_DUELS = 0.85  # of the rollouts, which are much shorter than the others
 _SHARE_OPENING_DUELS = 0.7  # where only one value is ever chosen, a later duel is in vain
 _SHARE_HOLDING_OWN_MESSAGES = 0.5
 
@@ -56,25 +57,32 @@ def play_episodes(scenario: Scenario, seed: int, steps: int) -> Outcome:
     rng, style = Random(f"episodes {seed}"), style_of(seed)
     if not is_playable(scenario) or (drawn := _draw_scenario(scenario, rng, style)) is None:
         return Outcome()
-    stage = Stage.of(with_small_options(drawn, scenario, rng), seed, scenario)
-    holds_own_messages = rng.random() < _SHARE_HOLDING_OWN_MESSAGES
-    is_on_time = rng.random() < style.share_on_time and timing_of(stage.scenario) == "undeclared"
     n_steps = n_unconfirmed = 0
-    while stage.checks and n_steps < steps:
-        world = World(stage, holds_own_messages=holds_own_messages, is_on_time=is_on_time)
-        violation = _search(world, rng, style, steps - n_steps)
+    excused: list[CheckSpec] = []
+    while n_steps < steps:
+        world = _draw_world(drawn, scenario, seed, rng, excused)
+        violation = _search(world, rng, style, min(steps - n_steps, style.steps_per_world or steps))
         n_steps += world.n_steps
         if violation is None:
-            break
+            if world.n_steps < (style.steps_per_world or steps):  # it is done, or cannot go on
+                break
+            continue
         for script, needs_early_timeout in _confirmed_scripts(world, violation):
             return Outcome(n_steps, n_unconfirmed, script, needs_early_timeout)
         n_unconfirmed += 1
         if violation.check is None:
             break
         # The simulator's check may excuse what this one reports, which would then recur at once.
-        others = tuple(check for check in stage.checks if check is not violation.check)
-        stage = replace(stage, checks=others)
+        excused.append(violation.check)
     return Outcome(n_steps, n_unconfirmed)
+
+
+def _draw_world(
+    drawn: Scenario, search: Scenario, seed: int, rng: Random, excused: Sequence[CheckSpec]
+) -> World:
+    stage = Stage.of(with_small_options(drawn, search, rng), seed, search)
+    stage = replace(stage, checks=tuple(one for one in stage.checks if one not in excused))
+    return World(stage, holds_own_messages=rng.random() < _SHARE_HOLDING_OWN_MESSAGES)
 
 
 def _draw_scenario(scenario: Scenario, rng: Random, style: Style) -> Scenario | None:
@@ -131,33 +139,34 @@ def _confirmed_scripts(world: World, violation: Violation) -> Iterator[tuple[dic
     """Yield the scripts of a find that fail, each with `Outcome.needs_early_timeout`."""
     stage, moves = world.stage, world.moves()
 
-    def replayer(*, holds_own_messages: bool, is_on_time: bool = world.is_on_time) -> Replayer:
+    def replayer(*, holds_own_messages: bool, is_on_time: bool = False) -> Replayer:
         fresh = World(stage, holds_own_messages=holds_own_messages, is_on_time=is_on_time)
         fresh.boot()
         return Replayer(fresh, violation.check)
 
     if not moves:  # the seed's ordinary run has booted the nodes too
         return
-    first = replayer(holds_own_messages=world.holds_own_messages)
-    if not (played := first.replay(moves)):
+    early = replayer(holds_own_messages=world.holds_own_messages)
+    if not (played := early.replay(moves)):
         return
-    played = first.minimize(played)
+    played = early.minimize(played)
     if world.holds_own_messages:  # a story is easier to believe without that
         prompt = replayer(holds_own_messages=False)
         if simpler := prompt.replay([one.move for one in played]):
-            first, played = prompt, prompt.minimize(simpler)
+            early, played = prompt, prompt.minimize(simpler)
     moves = [one.move for one in played]
     has_timeout = any(isinstance(move, Timeout) for move in moves)
     moves_call = any(isinstance(move, Invocation) and move.call.at_us is not None for move in moves)
-    may_be_early = (has_timeout or moves_call) and not world.is_on_time
-    is_doubtful = may_be_early and timing_of(stage.scenario) == "undeclared"
+    is_doubtful = (has_timeout or moves_call) and timing_of(stage.scenario) == "undeclared"
     if is_doubtful:
-        punctual = replayer(holds_own_messages=first.world.holds_own_messages, is_on_time=True)
-        if (on_time := punctual.replay(moves)) and (script := _confirmed_script(punctual, on_time)):
-            yield script, False
+        punctual = replayer(holds_own_messages=early.world.holds_own_messages, is_on_time=True)
+        for cast in recastings(played, stage) if has_timeout else [moves]:
+            on_time = punctual.replay(cast)
+            if on_time and (script := _confirmed_script(punctual, on_time)):
+                yield script, False
         if not has_timeout:  # the user's times rule this failure out
             return
-    if script := _confirmed_script(first, played):
+    if script := _confirmed_script(early, played):
         yield script, is_doubtful
 
 

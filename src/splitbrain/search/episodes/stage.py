@@ -10,7 +10,7 @@ from typing import Any, Literal, NamedTuple
 
 from splitbrain.protocols.assumptions import may_rely_on_timing
 from splitbrain.protocols.machines import is_read_only
-from splitbrain.protocols.values import SECOND, NodeId
+from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.recovery.service_limits import has_leases
 from splitbrain.scenarios.checks.user_defined.caller_checks import CALLERS
 from splitbrain.scenarios.model import CheckSpec, Scenario
@@ -39,7 +39,6 @@ CLIENTS = 12
 """The most commands in one execution. Each has a client of its own, so none waits for another."""
 SPARE_CALLS = 10
 """The most calls in the calm after a find."""
-_DEFAULT_TIME_SCALE_US = SECOND // 4
 _COMMANDS = 60  # enough for a few of each type
 _REPETITIONS = 8  # of one entry of the workload
 _THINKS_US = (103, 503, 2_003, None)
@@ -119,11 +118,6 @@ class Stage:
         """The clients of the episodes. The calm that follows a find needs c1."""
         count = CLIENTS if self.scenario.traffic else 0
         return tuple(f"c{number + 2}" for number in range(count))
-
-    @property
-    def time_scale_us(self) -> int:
-        """The scenario's time scale, or a default."""
-        return self.scenario.time_scale_us or _DEFAULT_TIME_SCALE_US
 
     @property
     def calls(self) -> tuple[Call, ...]:

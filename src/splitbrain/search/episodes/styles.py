@@ -26,8 +26,8 @@ class Style(NamedTuple):
         closing_reads: How many groups read in turn at the end of a rollout.
         retries: The weight of a client's retry among the triggers.
         duel: The duel that most rollouts play instead of episodes, if any.
-        share_on_time: The seeds whose timers are never early, if the class does not say whether
-            they may be. Their finds convict it, and are not lost in a replay on time.
+        steps_per_world: After so many steps, if any, the seed draws new options and drops its
+            archive. Duels hardly need that, and a bug may hide behind any option.
     """
 
     sizes: tuple[int, ...] = (3, 3, 3, 3, 3, 3, 3, 4, 5)
@@ -39,7 +39,7 @@ class Style(NamedTuple):
     closing_reads: tuple[int, ...] = (1,)
     retries: tuple[int, ...] = (0,)
     duel: Literal["supersede", "overtake"] | None = None
-    share_on_time: float = 0
+    steps_per_world: int | None = None
 
 
 STEADY_GROUPS = Style()
@@ -52,7 +52,7 @@ SHIFTING_QUORUMS = Style(
     one_listener=(0, 0.15, 0.4),
     closing_reads=(1, 2, 3),
     duel="supersede",
-    share_on_time=0.5,
+    steps_per_world=2_000,
 )
 """Each phase has its own listeners."""
 
@@ -62,7 +62,7 @@ BUSY_CLIENTS = Style(
     closing_reads=(1, 1, 2),
     retries=(0, 2, 4),
     duel="overtake",
-    share_on_time=0.5,
+    steps_per_world=2_000,
 )
 """Calls overlap, and are repeated."""
 

@@ -225,10 +225,6 @@ class World(Context):
         """Return the messages that are held back or on their way."""
         return [*self.pending, *(Envelope(*entry[2:]) for entry in self._in_transit)]
 
-    def due_us(self, timeout: Timeout) -> int:
-        """Return when a pending timer would fire by itself."""
-        return self.timers[self.slots[timeout.node]][timeout.timer]
-
     def can_retry(self, invocation: Invocation) -> bool:
         """Return whether a move's client is waiting to send its command again."""
         client = self.outside.clients.get(invocation)
@@ -259,7 +255,8 @@ class World(Context):
             case Delivery():
                 self._deliver(sent or move.sent, move.escape)
             case Timeout() if self.is_on_time:
-                next_move_us = _move_after(self.due_us(move)) + MOVE_US
+                due_us = self.timers[self.slots[move.node]][move.timer]
+                next_move_us = _move_after(due_us) + MOVE_US
             case Timeout():
                 self._fire(self.slots[move.node], move.timer)
             case Restart():
