@@ -111,6 +111,30 @@ protocols:
         added_after_a_scripted_run: >-
           The second value is chosen by a third leader, whose majority meets the first value's only
           in that acceptor. That took five nodes. The bug was not changed.
+        scenario:
+          title: A late Accept replaces a chosen value
+          nodes: 5
+          link: 1ms
+          traffic:
+            clients: 3
+            calls:
+              - {at: 20ms, client: c1, server: n1, append: [x, a]}
+              - {at: 40ms, client: c2, server: n2, append: [x, b]}
+              - {at: 80ms, client: c3, server: n4, get: [x]}
+          faults:
+            # n1 leads, but its Accept reaches only n5, and late.
+            - {at: 10ms, fire: n1, type: ElectionDue}
+            - {at: 0s, message: {from: n1, to: [n2, n3, n4]}, type: Accept, does: drop, times: 3}
+            - {at: 0s, message: {from: n1, to: n5}, type: Accept, does: delay, by: 30ms}
+            # n2, n3 and n5 choose b, but n5 has missed the Prepare.
+            - {at: 30ms, fire: n2, type: ElectionDue}
+            - {at: 0s, message: {from: n2, to: [n1, n5]}, type: Prepare, does: drop, times: 2}
+            - {at: 0s, message: {from: n2, to: [n1, n4]}, type: Accept, does: drop, times: 2}
+            # The third leader hears from n1, n4 and n5.
+            - {at: 60ms, partition: [[n2, n3]]}
+            - {at: 65ms, fire: n4, type: ElectionDue}
+          checks: [linearizable]
+          duration: 1s
       - class: LeavesGaps
         overrides: fill_gap
         kind: liveness

@@ -48,7 +48,9 @@ def test_general_search_tells_a_protocol_from_its_bug(correct, broken):
 
 
 @pytest.mark.parametrize(
-    "name", [name for name, case in SCRATCH.items() if case.sample == BLIND and case.aimed]
+    "name",
+    [name for name, case in SCRATCH.items() if case.sample == BLIND and case.aimed]
+    + ["AcceptKeepsPromise"],
 )
 def test_aimed_scenario_tells_a_blind_bug_from_its_parent(name):
     broken = SCRATCH[name]

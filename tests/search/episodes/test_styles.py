@@ -98,6 +98,16 @@ def test_requests_are_repeated_within_the_attempts_and_assumptions(
     assert bool(lost_answers) == loses_answers
 
 
+def test_find_of_an_undeclared_class_convicts_it_with_other_nodes_in_its_roles(monkeypatch):
+    search = sb.load("benchmarks.changes.scratch.multipaxos:AcceptKeepsPromise", nodes=5)
+    outcome = play_episodes(search, 40, 4_000)
+    assert not outcome.needs_early_timeout
+    assert not any("fire" in fault for fault in outcome.script["faults"])
+    assert sb.run(outcome.script, trace=False).verdict.verdict == "violated"
+    monkeypatch.setattr("splitbrain.search.episodes.recasting._DRAWS", 0)
+    assert play_episodes(search, 40, 4_000).needs_early_timeout
+
+
 def test_options_are_often_small_but_stay_within_the_draw_and_the_overrides():
     search = sb.load("fuzz-raft", **{"parameters.chunk": 7, "parameters.reads": "log"})
     drawn = search.for_seed(1)
