@@ -121,5 +121,6 @@ class Replayer:
             on_link = on_link[:1]
         alike = [one for one in on_link if type(one.message) is type(old.message)]
         equal = [one for one in alike if one.message == old.message]
-        of_same_move = (one for one in equal or alike if one.cause is old.cause)
+        # Without some earlier moves, a counter may make the message of another move look equal.
+        of_same_move = (one for one in (*equal, *alike) if one.cause is old.cause)
         return next(of_same_move, equal[0] if equal else None)
