@@ -20,7 +20,7 @@ from splitbrain.search.episodes.moves import Restart, Retry, Timeout
 _BURSTS = (1, 1, 2, 4)  # how many writes are made in a row, so that logs can diverge far
 _ELECTION_TRIALS = 3
 _SHARE_KNOWN_ELECTIONS = 0.85
-_SHARE_TAKING_TURNS = 0.35
+_SHARE_STOPPED_RIVALS = 0.35
 _MAX_LATE_MESSAGES = 12
 
 Others = Literal["calm", "unheard", "heard"]
@@ -53,10 +53,12 @@ class Duels:
         group.draw(needs_quorum=True)
         if self._rng.random() < 0.6:
             group.nodes = [*self._world.servers]
-        self._complete_write()
+        writer = self._complete_write()
+        if writer is not None and self._rng.random() < 0.6:
+            self._fire_all(writer)  # followers learn of a commit only from the next heartbeat
 
     def supersede(self) -> list[NodeId]:
-        """Stop an attempt between two phases, let a rival's succeed, and then deliver the rest.
+        """Stop an attempt between two phases, let a rival make its own, and deliver the rest.
 
         Each phase has its own quorum, so a node can take part in the rival's attempt without
         knowing how it began. Return the rival, and the others that know how it ended.
@@ -79,17 +81,20 @@ class Duels:
             group.put_first(first)
         else:
             group.draw(needs_quorum=True, avoiding=[first])
-        rival, _ = self._attempt(after_election=has_leader and rng.random() < 0.8)
-        if rival != first and rng.random() < _SHARE_TAKING_TURNS:
-            group.talk(rounds=rng.choice(stops))
+        rival, rival_since = self._attempt(after_election=has_leader and rng.random() < 0.8)
+        is_rival_stopped = rng.random() < _SHARE_STOPPED_RIVALS
+        group.talk(rounds=rng.choice(stops) if is_rival_stopped else ALL_ROUNDS)
+        if is_rival_stopped and has_leader and rival != first:
             return self._take_turns(first, rival)
-        group.talk()
         witnesses = [rival, *group.last_heard]
-        if (node := rng.choice(group.last_heard)) in group.restartable and rng.random() < 0.3:
-            group.play(Restart(node))
-        group.begin()
+        others = [node for node in group.last_heard if node != rival and node in group.restartable]
+        if others and rng.random() < (0.7 if is_rival_stopped else 0.3):
+            group.play(Restart(rng.choice(others)))
+        rival_until = group.begin()
         self._deliver_late(since, until, rng.choice((servers, servers, group.nodes)))
-        if rng.random() < 0.5:
+        if is_rival_stopped:
+            self._deliver_late(rival_since, rival_until, servers)
+        if is_rival_stopped or rng.random() < 0.5:
             group.nodes = [*servers]
             group.talk()
         return witnesses
@@ -201,8 +206,8 @@ class Duels:
             move = group.call("write", is_plain=True)
         return (move and move.node) or group.nodes[0], since
 
-    def _complete_write(self) -> None:
-        """Let the group complete a write. If it cannot, go back and try an election first."""
+    def _complete_write(self) -> NodeId | None:
+        """Let the group complete a write, and return its node. Failing that, try an election."""
         group, world = self._group, self._world
         saved, election = world.save(), None
         for trial in range(1 + _ELECTION_TRIALS):
@@ -211,12 +216,13 @@ class Duels:
                 self._rng.shuffle(group.nodes)
                 self._elect(election := self._draw_election(), ALL_ROUNDS)
             group.begin()
-            group.call("write", is_plain=True)
+            move = group.call("write", is_plain=True)
             group.talk()
-            if any(map(has_succeeded, world.operations[len(saved.operations) :])):
+            if move and any(map(has_succeeded, world.operations[len(saved.operations) :])):
                 if election is not None:
                     self._elections.append(election)
-                return
+                return move.node
+        return None
 
     def _draw_election(self) -> _Election:
         group, rng = self._group, self._rng
