@@ -8,24 +8,27 @@ class.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Sequence
-from contextlib import suppress
+from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import PurePath
-from random import Random
 from typing import Any, NamedTuple
 
 from splitbrain._runtime.error_attribution import RunError, describe_error, error_location
 from splitbrain._runtime.watchdog import one_step
 from splitbrain.protocols.client import CallFailed, Outcome, info, ok
 from splitbrain.protocols.spec import spec_of
-from splitbrain.protocols.values import NodeId, in_order
+from splitbrain.protocols.values import NodeId
+from splitbrain.scenarios.traffic.caller_steps import (
+    close_generator,
+    failed_assertion,
+    resume_generator,
+    start_generator,
+    thinking_us,
+)
 from splitbrain.sim.check.predicates import describe_failed_assertion
 from splitbrain.sim.cluster import Cluster, OperationRecord
 
 _YIELDS = "an operation that a node handles, a pair (node, operation), or a pause in microseconds"
-_CALLS_PER_SLOWDOWN = 10
-_MAX_CLOSINGS = 10  # each ends one `finally` that yields
 
 
 class FailedAssertion(NamedTuple):
@@ -108,26 +111,20 @@ class Caller:
         self.name, self.served_us, self.pause_us = name, callers.cluster.now, (0, 0)
         self.calls: list[int] = []
         self._failing_since_us: int | None = None
-        arguments = dict(vars(record))
-        self.think_us: int = arguments.pop("think_us")
-        if "draw" in arguments:
-            arguments["draw"] = _drawing(Random(arguments["draw"]))
+        self.think_us: int = record.think_us
         self._function = record.__caller__
-        self._generator = self._function(**arguments)
-        self._cluster.cleanup.callback(self._close)
+        self._generator = start_generator(record)
+        self._cluster.cleanup.callback(close_generator, self._generator)
 
     def receive(self, outcome: Outcome) -> None:
         """Go on with the outcome of a call, after thinking."""
-        # A loop slows down, above all one that retries in vain, or it would take most of the steps.
-        pause_us = self.think_us * (1 + len(self.calls) // _CALLS_PER_SLOWDOWN)
         now_us = self._cluster.now
         if outcome.kind == "ok":
             self.served_us, self._failing_since_us = now_us, None
         elif self._failing_since_us is None:
             self._failing_since_us = now_us
-        else:
-            pause_us = max(pause_us, (now_us - self._failing_since_us) // 8)
-        self._pause(pause_us, outcome)
+        failing_for_us = 0 if self._failing_since_us is None else now_us - self._failing_since_us
+        self._pause(thinking_us(self.think_us, len(self.calls), failing_for_us), outcome)
 
     def _pause(self, pause_us: int, outcome: Outcome) -> None:
         self.pause_us = (self._cluster.now, self._cluster.now + pause_us)
@@ -138,11 +135,7 @@ class Caller:
     def resume(self, outcome: Outcome) -> None:
         """Run the function until its next ``yield``, and do what that asks for."""
         try:
-            if outcome.kind == "ok":
-                wanted = self._generator.send(outcome.value)
-            else:
-                wanted = self._generator.throw(CallFailed(outcome))
-            action = self._action_for(wanted)
+            action = self._action_for(resume_generator(self._generator, outcome))
         except (StopIteration, CallFailed, AssertionError) as error:
             self._end(error)
         except Exception as error:
@@ -156,9 +149,7 @@ class Caller:
         now_us = self._callers.last_end_us = self._cluster.now
         if isinstance(error, StopIteration):
             self._callers.returned.add(self._function)
-        while isinstance(error, CallFailed):  # one in a `finally` must not hide an assertion
-            error = error.__context__
-        if isinstance(error, AssertionError):
+        if (error := failed_assertion(error)) is not None:
             calls = [self._cluster.history[number] for number in self.calls]
             failed = FailedAssertion(self.name, describe_failed_assertion(error), now_us, calls)
             self._callers.failed_assertions.append(failed)
@@ -179,17 +170,3 @@ class Caller:
             place = f"line {line} of {PurePath(code.co_filename).name}"
             raise TypeError(f"expected {place} to yield {_YIELDS}, got {wanted!r}")
         return partial(self._callers.invoke, (self, node, operation))
-
-    def _close(self) -> None:
-        """End the function, or else Python would complain later that its ``finally`` yields."""
-        for _ in range(_MAX_CLOSINGS):
-            with suppress(Exception):
-                self._generator.close()
-                return
-
-
-def _drawing(rng: Random) -> Callable[[Iterable[Any]], Any]:
-    def draw(values: Iterable[Any]) -> Any:
-        return rng.choice(values if isinstance(values, Sequence) else in_order(values))
-
-    return draw

@@ -34,11 +34,6 @@ def is_episode_seed(scenario: Scenario, seed: int) -> bool:
     return scenario.nemesis == AUTO and not has_own_faults
 
 
-def skipped_episode_notes(scenario: Scenario) -> list[str]:
-    """Return no note, since callers no longer keep the episodes from running."""
-    return []
-
-
 def with_episodes(row: Row, scenario: Scenario, run: Callable[[Scenario], Row]) -> Row:
     """Play the episodes of a seed whose ordinary ``row`` has no failure, and return its new row."""
     from splitbrain.search.episodes.search import play_episodes

@@ -30,7 +30,6 @@ from splitbrain.scenarios.runs.fitting_record import fitting_remarks
 from splitbrain.scenarios.runs.unchecked_logs import unchecked_log_notes
 from splitbrain.search.campaign.coverage import single_effects
 from splitbrain.search.campaign.drawn_operations import CONTROL_KEY, switch_off_notes
-from splitbrain.search.campaign.episode_seeds import skipped_episode_notes
 from splitbrain.search.campaign.failure_files import doubt_file, failure_file
 from splitbrain.search.campaign.lasting_crashes import (
     needs_lasting_crash,
@@ -106,7 +105,6 @@ def summarise(
     if summary["verdict"] == "ok":
         notes += unchecked_log_notes(campaign.scenario)
         notes += weaker_check_notes(campaign.scenario)
-        notes += skipped_episode_notes(campaign.scenario)
     notes += edited_file_notes(own_files(campaign.scenario.kinds.classes))
     if has_lasting_crash and summary["verdict"] == "ok":
         notes += undemanded_service_notes(campaign.scenario)

@@ -10,20 +10,21 @@ only when a caller starts, and for how long it thinks.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
-from contextlib import suppress
-from random import Random
 from typing import Any, NamedTuple, Self
 
 from splitbrain._runtime.watchdog import one_step
 from splitbrain.protocols.client import CallFailed, Outcome, ok
-from splitbrain.protocols.values import in_order
+from splitbrain.scenarios.traffic.caller_steps import (
+    close_generator,
+    failed_assertion,
+    resume_generator,
+    start_generator,
+    thinking_us,
+)
 from splitbrain.search.episodes.moves import Invocation
 
 ENDED = object()
 """What a caller wants after its last step."""
-_CALLS_PER_SLOWDOWN = 10
-_MAX_CLOSINGS = 10  # each ends one `finally` that yields
 
 
 class CallerState(NamedTuple):
@@ -53,14 +54,13 @@ class CallerState(NamedTuple):
 
     def thinking(self, outcome: Outcome, now_us: int) -> Self:
         """Return the state after its call has ended."""
-        think_us = self.start.call.operation.think_us * (1 + self.n_calls // _CALLS_PER_SLOWDOWN)
         failing_since_us = self.failing_since_us
         if outcome.kind == "ok":
             failing_since_us = None
         elif failing_since_us is None:
             failing_since_us = now_us
-        else:
-            think_us = max(think_us, (now_us - failing_since_us) // 8)
+        failing_for_us = 0 if failing_since_us is None else now_us - failing_since_us
+        think_us = thinking_us(self.start.call.operation.think_us, self.n_calls, failing_for_us)
         return self._replace(
             outcomes=(*self.outcomes, outcome),
             due_us=now_us + think_us,
@@ -72,37 +72,16 @@ class CallerState(NamedTuple):
 @one_step
 def next_yield(caller: CallerState) -> Any:
     """Return what a caller yields after its outcomes, or `ENDED`. Its exceptions propagate."""
-    record = caller.start.call.operation
-    arguments = {name: value for name, value in vars(record).items() if name != "think_us"}
-    if "draw" in arguments:
-        arguments["draw"] = _drawing(Random(arguments["draw"]))
-    generator = record.__caller__(**arguments)
+    generator = start_generator(caller.start.call.operation)
     try:
         for outcome in caller.outcomes:
-            if outcome.kind == "ok":
-                wanted = generator.send(outcome.value)
-            else:
-                wanted = generator.throw(CallFailed(outcome))
+            wanted = resume_generator(generator, outcome)
     except StopIteration:
         return ENDED
     except CallFailed as failure:
-        cause: BaseException | None = failure
-        while isinstance(cause, CallFailed):  # one in a `finally` must not hide an assertion
-            cause = cause.__context__
-        if isinstance(cause, AssertionError):
-            raise cause from None
+        if (assertion := failed_assertion(failure)) is not None:
+            raise assertion from None
         return ENDED
     finally:
-        _close(generator)
+        close_generator(generator)
     return wanted
-
-
-def _close(generator: Any) -> None:
-    for _ in range(_MAX_CLOSINGS):
-        with suppress(Exception):
-            generator.close()
-            return
-
-
-def _drawing(rng: Random) -> Callable[[Iterable[Any]], Any]:
-    return lambda values: rng.choice(values if isinstance(values, Sequence) else in_order(values))
