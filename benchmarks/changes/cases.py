@@ -13,6 +13,7 @@ SCRATCH = "scratch"
 FEATURES = "features"
 GENERAL = "general"
 BLIND = "blind"
+UNSEEN = "unseen"
 _MODULES_BY_SAMPLE = {
     "liveness": ("liveness_bugs", "correct_changes"),
     "reported": ("reported_raft_bugs", "reported_other_bugs", "reported_correct_changes"),
@@ -71,7 +72,7 @@ def read_cases() -> list[Case]:
 def read_protocol_cases() -> list[Case]:
     """Return the protocols written from scratch and the features, each followed by its bugs."""
     cases = []
-    for sample in (SCRATCH, FEATURES, GENERAL, BLIND):
+    for sample in (SCRATCH, FEATURES, GENERAL, BLIND, UNSEEN):
         listed: Any = read_yaml(Path(__file__).with_name(f"{sample}_cases.yaml").read_bytes()).value
         for protocol in listed["protocols"]:
             module = f"benchmarks.changes.{sample}.{protocol['module']}"
