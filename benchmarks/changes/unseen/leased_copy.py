@@ -5,6 +5,7 @@ more meanwhile. Every answer is a triple (version, value, time), and promises th
 was the latest at that time. The clocks must be exact. A call whose message is lost hangs.
 """
 
+from itertools import pairwise
 from typing import Any
 
 import splitbrain as sb
@@ -56,7 +57,7 @@ def answers_are_current(state: Any) -> None:
     """No answer has an older version than an answer of an earlier time."""
     outcomes = [call.outcome for call in state.operations if call.outcome is not None]
     answers = sorted((o.value[2], o.value[0]) for o in outcomes if o.kind == "ok")
-    for (_, earlier), (time, later) in zip(answers, answers[1:], strict=False):
+    for (_, earlier), (time, later) in pairwise(answers):
         assert earlier <= later, f"version {later} was served at {time} µs, after {earlier}"
 
 

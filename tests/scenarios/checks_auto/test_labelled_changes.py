@@ -3,7 +3,7 @@
 import pytest
 
 import splitbrain as sb
-from benchmarks.changes.cases import BLIND, read_cases, read_protocol_cases
+from benchmarks.changes.cases import BLIND, UNSEEN, read_cases, read_protocol_cases
 from benchmarks.changes.combined import class_of
 from tests.tiers import long_except
 
@@ -49,7 +49,7 @@ def test_general_search_tells_a_protocol_from_its_bug(correct, broken):
 
 @pytest.mark.parametrize(
     "name",
-    [name for name, case in SCRATCH.items() if case.sample == BLIND and case.aimed]
+    [name for name, case in SCRATCH.items() if case.sample in (BLIND, UNSEEN) and case.aimed]
     + ["AcceptKeepsPromise"],
 )
 def test_aimed_scenario_tells_a_blind_bug_from_its_parent(name):
