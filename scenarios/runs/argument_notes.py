@@ -15,6 +15,7 @@ from splitbrain.protocols.values import KEY, PAYLOAD, Map
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.runs.family_notes import Family
+from splitbrain.scenarios.runs.undeclared_payloads import found_payloads
 from splitbrain.scenarios.traffic.argument_syntax import is_record, record_fields
 from splitbrain.scenarios.traffic.argument_types import (
     UNIONS,
@@ -33,7 +34,7 @@ from splitbrain.scenarios.traffic.drawn_arguments import (
     LONG_TEXT,
     is_listed,
 )
-from splitbrain.scenarios.traffic.drawn_calls import found_payloads, invoked_in, numbers_near_state
+from splitbrain.scenarios.traffic.drawn_calls import invoked_in, numbers_near_state
 from splitbrain.scenarios.traffic.generators import AnnotationGenerator
 from splitbrain.scenarios.traffic.spec import Traffic
 from splitbrain.scenarios.traffic.workload import call_of, operation_class

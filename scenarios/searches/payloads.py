@@ -16,12 +16,12 @@ from splitbrain.scenarios.reading.draw_syntax import DRAWN_CALLS
 from splitbrain.scenarios.reading.scenario import read_scenario
 from splitbrain.scenarios.reading.setting_paths import Raw
 from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.scenarios.runs.undeclared_payloads import written_values
 from splitbrain.scenarios.searches.pilots import run_once
 from splitbrain.scenarios.traffic.drawn_calls import (
     SCALES_PER_SEARCH,
     possible_payloads,
     repeating_calls,
-    written_values,
 )
 from splitbrain.sim.units import format_duration
 

@@ -7,19 +7,17 @@ burst matters most, since single-decree consensus is over once a value is chosen
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Sequence
 from copy import copy
 from dataclasses import replace
 from inspect import getmodule
 from random import Random
 from typing import Any, NamedTuple
 
-from splitbrain.protocols.machines import grow_only_set, kv
+from splitbrain._runtime.bundled_classes import is_bundled_protocol
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
-from splitbrain.scenarios.model import split_entry
-from splitbrain.scenarios.process.class_loading import is_bundled_protocol
-from splitbrain.scenarios.process.node_kinds import Kinds, parse_kinds
+from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.traffic.argument_types import (
     field_types,
     has_payload,
@@ -41,8 +39,6 @@ from splitbrain.scenarios.traffic.drawn_arguments import (
 from splitbrain.scenarios.traffic.earlier_results import NEW
 from splitbrain.scenarios.traffic.spec import WorkItem
 from splitbrain.scenarios.traffic.workload import nodes_handling, parse_arguments
-from splitbrain.sim.check.consistency_models import MODELS
-from splitbrain.sim.history.from_simulation import value_fields
 from splitbrain.sim.units import format_duration
 from splitbrain.sim.validation import FieldError
 
@@ -55,8 +51,6 @@ _SPREADS = (0, 0.1, 0.3, 1, 2)  # the length of a burst, in round trips
 _SHARE_COLLIDING = 0.7  # of the seeds: the first burst calls one operation at most of the nodes
 _UNUSUAL_SHARES = (*[0] * 7, 0.1, 0.3, 0.6)  # of a seed's values; most keep to the few that collide
 _SHARE_REUSING = 0.35  # of the seeds: calls take earlier results, and so wait for each other
-_WRITES = ("put", "write", "append")  # as the models of histories call them
-_BUNDLED_WRITES = (kv.Put, kv.Append, grow_only_set.Add)
 _ATTEMPTS = 20
 _TRIAL_DRAWS = 50
 
@@ -161,25 +155,6 @@ def _missing_read_back(
         return [updates[0], reads[0]]
     is_read = any(one in reads and at_us > first_us + round_trip_us for at_us, _, one in calls)
     return [] if is_read else [reads[0]]
-
-
-def found_payloads(raw: Mapping[str, Any]) -> Collection[str]:
-    """Return the undeclared payloads of a search: its `written_values`, and those of a pilot."""
-    return [*written_values(raw), *(raw.get("fitted") or {}).get("payloads", ())]
-
-
-def written_values(raw: Mapping[str, Any]) -> list[str]:
-    """Return the arguments that a store's writes carry, by which a check tells them apart.
-
-    The bundled commands cannot declare that, since `command_sampler` would then heed it too.
-    """
-    has_model = any(split_entry(entry)[0] in MODELS for entry in raw.get("checks") or ())
-    paths: list[str] = []
-    for operation in operations_in(parse_kinds(raw["protocol"])):
-        is_write = has_model and operation.__name__.lower() in _WRITES
-        if is_write or operation in _BUNDLED_WRITES:
-            paths += (argument_path(operation, name) for name in value_fields(operation)[-1:])
-    return paths
 
 
 def numbers_near_state(kinds: Kinds) -> list[int]:

@@ -17,8 +17,9 @@ from splitbrain.scenarios.model import CheckSpec, Scenario
 from splitbrain.scenarios.reading.draw_syntax import DRAWN_CALLS
 from splitbrain.scenarios.reading.environments import fixed_paths
 from splitbrain.scenarios.reading.fault_model import FaultModel, fault_model
+from splitbrain.scenarios.runs.undeclared_payloads import found_payloads
 from splitbrain.scenarios.traffic.declared_callers import is_caller
-from splitbrain.scenarios.traffic.drawn_calls import DrawnCall, draw_calls, found_payloads
+from splitbrain.scenarios.traffic.drawn_calls import DrawnCall, draw_calls
 from splitbrain.scenarios.traffic.membership_roles import roles_in
 from splitbrain.scenarios.traffic.spec import Traffic, WorkItem
 from splitbrain.scenarios.traffic.workload import (
