@@ -24,7 +24,7 @@ from splitbrain.scenarios.nemesis_auto.faults import TIMED_RULES
 from splitbrain.scenarios.nemesis_auto.load import Load, may_vary, must_keep_times, period
 from splitbrain.scenarios.nemesis_auto.pacing import TIMEOUT_PER_GAP
 from splitbrain.scenarios.nemesis_auto.planner import Planner, When, lasting
-from splitbrain.scenarios.nemesis_auto.rules.nodes import pause_after_message
+from splitbrain.scenarios.nemesis_auto.rules.nodes import crash, pause_after_message
 from splitbrain.scenarios.nemesis_auto.setup import Setup
 from splitbrain.scenarios.nemesis_auto.timeline import Timeline
 from splitbrain.scenarios.runs.fitting_record import is_general_search
@@ -109,9 +109,8 @@ def _time_of_turn(setup: Setup, turn: int) -> OwnTime | None:
     round_number, position = divmod(turn // 2, len(deck))
     time = deck[position]
     rarity = _rarity(setup, time)
-    # The first seeds reach each known time, whereas a short campaign pays for no costly guess.
-    has_turn = round_number % rarity == (1 % rarity if time.source else rarity - 1)
-    return time if has_turn else None
+    # Each time has a turn among the first hundred seeds. Round 0 would need seed 0.
+    return time if round_number % rarity == 1 % rarity else None
 
 
 def with_waits(plan: Planner) -> Waited:
@@ -185,8 +184,8 @@ def _moment(plan: Planner) -> tuple[int, NodeId | None]:
         # Long after the last call, a node has nothing left to miss.
         last_us = min(line.heal_us, (plan.load.last_us or line.heal_us) + draw.unit_us)
         return draw.time_between(first_us, max(first_us, last_us)), None
-    followed = [item for item in calls if item.at_us + pilot.operation_us < plan.load.calls_us[-1]]
-    call = draw.choice(followed if followed and draw.chance(0.8) else calls)
+    # An early call is likelier to get a lease, and to be followed by others.
+    call = min(draw.choice(calls), draw.choice(calls), key=lambda item: item.at_us)
     busy_us = max(pilot.operation_us, 4 * pilot.latency_us)
     at_us = call.at_us + draw.choice(range(call.times)) * call.every_us
     at_us = draw.time(at_us + busy_us * draw.log_uniform(0.2, 5))
@@ -208,10 +207,13 @@ def _length_us(plan: Planner, time: OwnTime, *, must_outlast: bool) -> int:
 def _outage(plan: Planner, when: When, called: NodeId | None, time: OwnTime) -> None:
     """Let a node miss what happens from about the start of a period until some calls after it."""
     draw, at_us, expiry_us = plan.draw, when.at_us, when.at_us + when.length_us
+    if at_us and "restart" in plan.setup.kinds and draw.chance(0.3):
+        # A node that has just restarted may lack a timer, or have another.
+        crash(plan, When(at_us - 1, at_us))
     kinds = [kind for kind in ("pause", *_OUTAGES) if kind in plan.setup.kinds]
     if not kinds or draw.chance(0.2):
         return
-    later_us = [us for us in plan.load.calls_us if us > expiry_us][:4] or [expiry_us]
+    later_us = [us for us in plan.load.calls_us if us > expiry_us][:8] or [expiry_us]
     until_us = min(draw.time(draw.choice(later_us) + draw.scaled(0.1, 2)), plan.line.heal_us)
 
     def since(before_us: float) -> When:
@@ -220,7 +222,7 @@ def _outage(plan: Planner, when: When, called: NodeId | None, time: OwnTime) -> 
     if "pause" not in kinds or draw.chance(0.4):  # the node may also miss the call
         TIMED_RULES[draw.choice(kinds)](plan, since(draw.scaled(0.02, 1)))
     elif draw.chance(0.6):
-        pause_after_message(plan, since(draw.between(0, min(time.us, draw.unit_us))))
+        pause_after_message(plan, since(min(time.us, draw.scaled(0.3, 3))))
     else:
         node = plan.leader_or_some_node() if called is None else node_targets([called])
         plan.pause(When(at_us, until_us), node)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from contextlib import suppress
 from typing import Any
 
 from splitbrain.protocols.assumptions import needed_kinds
@@ -14,8 +15,8 @@ from splitbrain.scenarios.reading.scenario import read_scenario
 from splitbrain.scenarios.reading.setting_paths import Raw, with_values
 from splitbrain.scenarios.searches.guessed_checks import guess_checks
 from splitbrain.scenarios.traffic.drawn_calls import operations_in, sample_calls
-from splitbrain.sim.units import format_duration
-from splitbrain.sim.validation import unknown_name_error
+from splitbrain.sim.units import format_duration, parse_duration
+from splitbrain.sim.validation import FieldError, unknown_name_error
 
 EXPECTED = "a class that states a property"
 HOW_TO_DECLARE = """\
@@ -26,6 +27,7 @@ say what must hold, as a function of the cluster's state:
   @sb.process
   class ...
 A store, a failure detector, gossip and atomic commit need none; see docs/nemesis.md#families"""
+_SCALES_FOR_SAMPLE = 7  # the last of the sample calls comes after six
 _SYSTEM = ("parameters", "node_parameters")
 
 
@@ -44,6 +46,9 @@ def with_sample_calls(raw: Raw, scale_us: int, changes: Mapping[str, Any]) -> Ra
             what = "in `needs_back`, a kind of node"
             raise unknown_name_error(needed, ("all", *kinds.named), what, ("protocol",))
     if "workload" not in changes and operations_in(kinds):
+        with suppress(FieldError):  # there is no such override, or the loader reports it
+            given_us = parse_duration(changes.get("duration"))
+            scale_us = min(scale_us, max(1, given_us // _SCALES_FOR_SAMPLE))
         raw = {**raw, "workload": sample_calls(kinds, scale_us)}
     is_ours = "workload" in raw and not any(path.startswith("workload.") for path in changes)
     return raw if is_ours else with_values(raw, {}, without=[f"draw.{DRAWN_CALLS}"])

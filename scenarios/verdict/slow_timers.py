@@ -17,10 +17,11 @@ from collections.abc import Iterable
 from splitbrain.protocols.values import MINUTE, NodeId
 from splitbrain.scenarios.runs.result import CalmPeriod
 from splitbrain.sim.cluster import Cluster
-from splitbrain.sim.cluster.own_times import MAX_WAITING_EVENTS, OwnTime, pending_times
+from splitbrain.sim.cluster.own_times import MAX_WAITING_EVENTS, OwnTime, pending_times, reads_clock
 
 _ROUNDS = 20
 _EVENTS_FOR_FURTHER_ROUNDS = MAX_WAITING_EVENTS // 4  # each real violation pays for these
+_GUESSED_PERIOD_US, _EVENTS_FOR_GUESS = 10 * MINUTE, 15_000
 _LONGEST_ROUND_US = 60 * MINUTE  # or a backoff that keeps doubling would be followed for ever
 
 
@@ -41,7 +42,7 @@ class SlowTimers:
     def extend(self, calm: CalmPeriod) -> CalmPeriod:
         """Return a calm with a later deadline, or one that is to end, as the timers require."""
         now_us, margin_us = self._cluster.now, calm.length_us // 2
-        nodes = (node for name, node in self._cluster.nodes.items() if name in self._nodes)
+        nodes = [node for name, node in self._cluster.nodes.items() if name in self._nodes]
         for time in sorted(pending_times(nodes), reverse=True):
             if calm.from_us + _ROUNDS * time.us <= self._usual_deadline_us:
                 break  # the usual calm has enough rounds of this timer, and of the shorter ones
@@ -55,7 +56,19 @@ class SlowTimers:
                 continue
             self.due_us, self._reason = now_us + time.us, time.source
             calm = calm._replace(deadline_us=wanted_us)
+        if any(node.guest is None and reads_clock(type(node.process)) for node in nodes):
+            calm = self._with_guessed_time(calm)
         return calm._replace(unawaited=self._reason) if self._is_over_budget(calm) else calm
+
+    def _with_guessed_time(self, calm: CalmPeriod) -> CalmPeriod:
+        """Allow for a period that is only a constant in the code, if the nodes are nearly idle."""
+        until_us = calm.from_us + _GUESSED_PERIOD_US
+        is_late = calm.deadline_us - self._cluster.now <= calm.length_us // 2
+        is_cheap = self._events_until(until_us, calm) <= _EVENTS_FOR_GUESS
+        if not (is_late and is_cheap and until_us > calm.deadline_us):
+            return calm
+        self.due_us, self._reason = until_us - calm.length_us // 2, "the nodes' clocks"
+        return calm._replace(deadline_us=until_us)
 
     def _may_go_on(self, calm: CalmPeriod, time: OwnTime, until_us: int) -> bool:
         """Return whether to wait for a further round, or for a parameter that may not matter."""

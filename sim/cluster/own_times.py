@@ -13,7 +13,7 @@ from functools import cache
 from typing import NamedTuple
 
 from splitbrain._runtime.bundled_classes import bundled_base, is_bundled_protocol
-from splitbrain.protocols.api import Inner
+from splitbrain.protocols.message_dependencies import content_of
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.timing_use import adds_clock_reading
 from splitbrain.protocols.values import MINUTE, SECOND
@@ -86,11 +86,6 @@ def _durations(path: str, value: object) -> Iterator[OwnTime]:
                 yield OwnTime(us, f"the parameter {path.removesuffix('_us')}")
 
 
-def timer_name(value: object) -> str:
-    """Return the class of a timer, without the envelope of an inner process."""
-    return timer_name(value.value) if isinstance(value, Inner) else type(value).__name__
-
-
 def pending_times(nodes: Iterable[Node]) -> Iterator[OwnTime]:
     """Yield how long live nodes may yet wait: for a pending timer, or by their clock."""
     for node in nodes:
@@ -98,7 +93,7 @@ def pending_times(nodes: Iterable[Node]) -> Iterator[OwnTime]:
             continue
         for value, timer in node.timers.items():
             if timer.due > node.cluster.now:
-                source = f"the timer {timer_name(value)}"
+                source = f"the timer {type(content_of(value)).__name__}"
                 yield OwnTime(timer.due - node.cluster.now, source, is_pending=True)
         if reads_clock(type(node.process)):
             yield from parameter_times(node.process)

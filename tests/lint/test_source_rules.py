@@ -35,6 +35,7 @@ CONTRACT = {
         "splitbrain.protocols.message_dependencies",
         "splitbrain.protocols.standing",
         "splitbrain.protocols.differences",
+        "splitbrain.protocols.timing_use",
     ),
     *("splitbrain.protocols.spec", "splitbrain.protocols.canonical", "splitbrain.protocols.named"),
     *("splitbrain.protocols.durations", "splitbrain.protocols.persistent_map"),

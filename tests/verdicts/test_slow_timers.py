@@ -9,6 +9,7 @@ from tests.scenarios.nemesis_auto.timed_classes import (
     RaisesAtEachBeat,
     Syncs,
     SyncsByClock,
+    SyncsByConstant,
 )
 
 pytestmark = pytest.mark.moderate
@@ -22,7 +23,7 @@ def run(cls, **keys):
     return sb.run({"protocol": cls, "checks": "auto", **RAISED, **keys}, trace=False)
 
 
-@pytest.mark.parametrize(("cls", "rounds"), [(Syncs, 2), (SyncsByClock, 1)])
+@pytest.mark.parametrize(("cls", "rounds"), [(Syncs, 2), (SyncsByClock, 1), (SyncsByConstant, 1)])
 def test_a_class_that_repairs_itself_every_four_minutes_holds(cls, rounds):
     result = run(cls)
     assert result.passed and result.end_us > rounds * 4 * sb.MINUTE

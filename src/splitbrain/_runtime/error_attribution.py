@@ -67,7 +67,7 @@ class RunHung(RunError):
 
 
 class Runaway(RunHung):
-    """A trial run has used up its budget of events."""
+    """A trial run, or a generated one, has used up its budget of events."""
 
 
 class SourceLine(NamedTuple):

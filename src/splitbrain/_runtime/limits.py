@@ -46,8 +46,8 @@ def set_limits(*, handler_s: float | None = None, events_at_once: int | None = N
     Args:
         handler_s: The maximum wall-clock seconds per handler call; 0 for no limit.
         events_at_once: The maximum number of events that one node may handle without simulated time
-            advancing; 0 for no limit. A trial run may take ten times as many events in all, and
-            have half as many messages in flight.
+            advancing; 0 for no limit. A trial run or a generated seed may have half as many
+            messages in flight, and a trial run may take ten times as many events in all.
     """
     given = {HANDLER_TIME: handler_s, EVENTS_AT_ONCE: events_at_once}
     for name, limit in given.items():

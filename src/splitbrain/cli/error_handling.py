@@ -217,7 +217,7 @@ def _explain(error: BaseException, *, show: bool) -> int:
     if isinstance(error, RunStopped):
         return _report_run_error(error, show=show)
     if isinstance(error, Runaway):
-        echo(f"splitbrain: {error}", err=True)
+        echo(f"splitbrain: {error}" + (error.place and f"\n  at {error.place}"), err=True)
         return INTERNAL
     if _is_input_error(error):
         text = str(error)

@@ -1,4 +1,4 @@
-"""A trial run has a budget of events, and its error says what used that up."""
+"""A trial run or a generated seed has a budget of events, and its error names the cause."""
 
 import pytest
 
@@ -50,6 +50,21 @@ class EchoesOnce:
 class EchoesAlways(EchoesOnce):
     def hear(self, ctx, src, message):
         self.has_heard = False
+        super().hear(ctx, src, message)
+
+
+@sb.process
+class EchoesAfterRestart(EchoesOnce):
+    """No trial run restarts a node, so only a seed can show that its messages multiply."""
+
+    boots: int = sb.durable(0)
+
+    def on_start(self, ctx):
+        self.boots += 1
+
+    def hear(self, ctx, src, message):
+        if self.boots > 1:
+            self.has_heard = False
         super().hear(ctx, src, message)
 
 
@@ -118,6 +133,21 @@ def test_a_runaway_trial_names_its_cause(cls, cause):
 @pytest.mark.parametrize("cls", [EchoesOnce, Patient])
 def test_a_class_that_comes_to_rest_stays_within_the_budget(cls):
     assert sb.run(cls, seed=1, trace=False).verdict != "violated"
+
+
+def test_a_seed_whose_messages_multiply_fails_and_names_the_handler():
+    faults = [{"at": "20ms", "for": "1ms", "crash": "all"}]
+    workload = [{"at": "40ms", "node": "n1", "invoke": "Shout"}]
+    with pytest.raises(Runaway, match=r"the run stopped at .* mostly Echo") as raised:
+        sb.run(EchoesAfterRestart, seed=3, trace=False, faults=faults, workload=workload)
+    assert raised.value.place.endswith("in hear")
+
+
+def test_a_scenario_that_the_user_wrote_may_flood():
+    workload = [{"at": "1ms", "node": "n1", "invoke": "Shout"}]
+    scenario = {"protocol": EchoesAlways, "nodes": 3, "link": "1ms", "duration": "14ms"}
+    run = sb.run({**scenario, "workload": workload}, trace=False)
+    assert run.cluster.delivered_count > 10_000
 
 
 def test_a_command_blames_the_class_and_exits_with_3(capsys):

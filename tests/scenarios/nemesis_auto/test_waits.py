@@ -108,6 +108,10 @@ def test_a_written_duration_gets_no_wait_and_a_pass_says_so():
     assert all(scenario.for_seed(seed).duration_us < 20 * sb.SECOND for seed in WAITING[:10])
 
 
+def test_a_written_duration_may_be_shorter_than_the_calls_of_the_trials():
+    assert sb.load(BeatingRoom, duration="300ms").workload[-1].at_us < 300 * sb.MS
+
+
 def test_a_pass_names_a_time_that_is_too_costly_to_wait_for():
     report = " ".join(str(sb.campaign(BeatsAndLapses, [1, 2, 3])).split())
     assert "not tried: a wait for the parameter stay (26h), which takes too many events" in report

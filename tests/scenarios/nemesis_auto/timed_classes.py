@@ -98,7 +98,7 @@ class LapsesByTimer(BeatingRoom):
 
 
 class LapsesAfterRestart(LapsesByTimer):
-    """No run without faults sets its long timer."""
+    """Takes the room itself 45 s after a restart, so no run without faults sets that timer."""
 
     def take(self, ctx):
         self.is_taken = True
@@ -107,6 +107,9 @@ class LapsesAfterRestart(LapsesByTimer):
         super().on_start(ctx)
         if self.is_taken:
             ctx.set_timer(Lapse(), after=45 * sb.SECOND)
+
+    def lapse(self, ctx, timer):
+        self.has_room = True
 
 
 @sb.process(clock=True)
@@ -257,6 +260,18 @@ class SyncsByClock(Syncs):
             self.synced_at = ctx.now()
             for peer in self.peers:
                 ctx.send(peer, Level(self.height))
+
+
+@sb.process(clock=True)
+class SyncsByConstant(SyncsByClock):
+    """Correct: nothing at all shows its period."""
+
+    sync_us = 0
+
+    def beat(self, ctx, timer):
+        if ctx.now() - self.synced_at >= 4 * sb.MINUTE:
+            super().beat(ctx, timer)
+        ctx.set_timer(timer, after=self.beat_us)
 
 
 class BacksOffForEver(IgnoresSync):
