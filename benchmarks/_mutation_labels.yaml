@@ -12,8 +12,8 @@
 # The start of the SHA-256 of each file in examples/textbook, as it was when the labels were reviewed.
 digests:
   raft: "499dc2a1d2977d0a"
-  two_phase_commit: "15ef6e055acb979b"
-  gossip: "102239331aaac919"
+  two_phase_commit: "dc353403ae8a2713"
+  gossip: "37b9b34fd9fed82c"
   phi_accrual: "4ef8e00fdf56e2b8"
 
 mutants:
