@@ -19,6 +19,7 @@ from splitbrain._runtime.introspection.methods import function_of
 from splitbrain._runtime.introspection.none_analysis import is_bundled
 from splitbrain.protocols.process_state import field_names, snapshot
 from splitbrain.scenarios.process.ignore_comments import is_definition_silenced
+from splitbrain.sim.programs.lifecycle import ProgramNode
 
 if TYPE_CHECKING:
     from splitbrain.sim.cluster import Cluster
@@ -40,7 +41,8 @@ class StateChanges:
         """Compare each node with its present state from now on."""
         for node in self._cluster.nodes.values():
             cls = type(node.process)
-            if not is_bundled(cls) and field_names(node.process):
+            is_own_process = not (is_bundled(cls) or issubclass(cls, ProgramNode))
+            if is_own_process and field_names(node.process):
                 self.has_changed[cls] = False
                 node.watch = self._after_step_callback(node)
 
