@@ -14,7 +14,7 @@ from splitbrain.scenarios.nemesis_auto.pacing import draw_load, shortened
 from splitbrain.scenarios.nemesis_auto.planner import Planner
 from splitbrain.scenarios.nemesis_auto.rules.hosts import host_faults, rewrite_crashes
 from splitbrain.scenarios.nemesis_auto.setup import Setup
-from splitbrain.scenarios.nemesis_auto.waits import with_waits
+from splitbrain.scenarios.nemesis_auto.waits import with_paused_leaders, with_waits
 from splitbrain.scenarios.reading.setting_paths import Raw
 from splitbrain.scenarios.runs.fitting_record import is_general_search
 from splitbrain.scenarios.traffic.spec import WorkItem
@@ -41,6 +41,7 @@ class Drawn(NamedTuple):
 
 def draw_seed(setup: Setup) -> Drawn:
     """Draw the load and the faults of a profile."""
+    setup = with_paused_leaders(setup)
     scenario, profile, first_state = setup.scenario, setup.profile, copy(setup.rng)
     load, line = draw_load(setup)
     faults, names, line, pauses_leaders = draw_faults(setup, load, line)

@@ -83,7 +83,10 @@ def _usual(plan: Planner) -> tuple[list[Fault], bool]:
     faults = with_drawn_pause_order(setup.scenario, _in_order(plan.faults), copy(draw.rng))
 
     successions = plan.fork("successions", lasting(faults))
-    leaders.successions(successions)
+    if setup.profile.pauses_leaders:
+        leaders.paused_successors(replace(successions, leader_share=1))
+    else:
+        leaders.successions(successions)
     if successions.faults != lasting(faults):
         faults = _in_order(successions.faults)
     pauses_leaders = any(isinstance(fault, Pause) for fault in successions.faults)

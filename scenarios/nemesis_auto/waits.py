@@ -113,6 +113,24 @@ def _time_of_turn(setup: Setup, turn: int) -> OwnTime | None:
     return time if round_number % rarity == 1 % rarity else None
 
 
+def with_paused_leaders(setup: Setup) -> Setup:
+    """Let some of a store's seeds pause each leader across its timers, instead of waiting.
+
+    A lease that a timer ends outlives its term in a paused leader. Only a client that has missed
+    the failover can show that, so such a seed needs other clients too.
+    """
+    profile, turn = setup.profile, setup.profile.waiting_turn
+    if turn is None or turn % 2 == 0 or setup.scenario.traffic is None:
+        return setup
+    has_short_time = any(time.us <= 2 * setup.scale_us for time in setup.pilot.own_times.known)
+    may_pause = has_short_time and setup.allows("successors") and "pause" in setup.kinds
+    # A guessed time often has no turn, and a file with its own duration has no room for a wait.
+    time = _time_of_turn(setup, turn) if profile.may_lengthen else None
+    if not may_pause or (time is not None and time.us > 2 * setup.scale_us):
+        return setup
+    return replace(setup, profile=replace(profile, pauses_leaders=True, waiting_turn=None))
+
+
 def with_waits(plan: Planner) -> Waited:
     """Add the waits of a seed's profile, if it has any, to the faults that ``plan`` has so far."""
     setup, draw, turn = plan.setup, plan.draw, plan.setup.profile.waiting_turn
@@ -122,7 +140,8 @@ def with_waits(plan: Planner) -> Waited:
     count = max(1, min(draw.choice((1, 1, 2, 3, 5)), affordable))
     if setup.scenario.traffic is not None:  # its clients have only one idle period
         count = 1
-    if draw.chance():  # too many faults mask each other
+    # The general search has so many faults that they would mask the outage.
+    if draw.chance() and is_general_search(setup.scenario):
         plan = replace(plan, faults=lasting(plan.faults))
     earliest_us, waits = _earliest_wait_us(plan), list[Wait]()
     for number in range(count):

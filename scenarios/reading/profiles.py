@@ -75,7 +75,7 @@ class Profile:
 
     Attributes:
         keeps_load: Whether the clients and the calls stay as the scenario has them.
-        pauses_leaders: Whether the clients are to suit leaders that are paused in turn.
+        pauses_leaders: Whether the leaders are paused in turn, with clients that suit that.
         pace: The pace of the operations. If ``idle``, there are none while the faults strike.
         mostly_reads: Whether few of the clients' commands write.
         one_key: Whether all of them use the same key.

@@ -20,12 +20,12 @@ def successions(plan: Planner) -> None:
     """Change the leader while the previous one is still paused or cut off."""
     plan = replace(plan, leader_share=1)
     if plan.draw.chance(0.4):
-        _paused_successors(plan)
+        paused_successors(plan)
     else:
         _deposed_successors(plan)
 
 
-def _paused_successors(plan: Planner) -> None:
+def paused_successors(plan: Planner) -> None:
     """Pause each leader until its successor has done some work, and then that successor."""
     draw = plan.draw
     at_us = plan.line.start_us + draw.scaled(1, 2.5)

@@ -3,6 +3,7 @@
 import pytest
 
 import splitbrain as sb
+from examples.classic_bugs.matrix import scenario_file
 from splitbrain.scenarios.nemesis_auto.generator import auto_settings
 from splitbrain.scenarios.reading.profiles import waiting_turn
 from splitbrain.sim.faults.faults import Pause
@@ -48,6 +49,13 @@ def test_a_node_is_paused_across_its_timer_unless_the_assumptions_rule_that_out(
     assert any(isinstance(fault, Pause) for fault in run.scenario.faults)
     synchronous = sb.load(LeavesByTimer, assumptions={"max_delay": "50ms"})
     assert first_violation(synchronous, WAITING[:40]) is None
+
+
+@pytest.mark.slow
+def test_a_leader_is_paused_across_the_timer_that_ends_its_lease():
+    scenario = sb.load(scenario_file("lease", "class"), parameters={"bug": "unchecked-lease"})
+    pausing = [seed for seed in WAITING if waiting_turn(seed) % 2]
+    assert first_violation(scenario, pausing[:30]) is not None
 
 
 def test_a_timer_that_only_a_restart_sets_is_known():
