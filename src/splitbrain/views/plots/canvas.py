@@ -62,6 +62,14 @@ class Canvas:
         """Whether the plot is drawn into a figure of the caller's."""
         return self.ax is not None or self.fig is not None
 
+    def is_formula(self, text: str) -> bool:
+        """Return whether ``text`` is drawn as mathematics. All other text is drawn as written.
+
+        That is only a title or footer which a program gave for a figure, as it would to matplotlib,
+        and which matplotlib can parse.
+        """
+        return self.is_returned and text in (self.title, self.footer) and _is_valid_math(text)
+
     @contextmanager
     def applied(self) -> Iterator[None]:
         """Draw on this canvas within the context."""
@@ -117,6 +125,19 @@ class Canvas:
 
 
 _CURRENT: ContextVar[Canvas] = ContextVar("canvas")
+
+
+def _is_valid_math(text: str) -> bool:
+    from matplotlib.cbook import is_math_text
+    from matplotlib.mathtext import MathTextParser
+
+    formulas = [line for line in text.split("\n") if is_math_text(line)]
+    try:
+        for formula in formulas:
+            MathTextParser("path").parse(formula)
+    except ValueError:
+        return False
+    return bool(formulas)
 
 
 def _render_png(figure: Figure) -> bytes:

@@ -105,8 +105,7 @@ def draw_in_user_style(draw: Callable[[], Figure]) -> Figure:
     }
     with matplotlib.rc_context(settings):
         figure = draw()
-    verbatim = {*filter(None, theirs), canvas.title, canvas.footer}
-    _escape_labels(parent or figure, canvas.panels, verbatim)
+    escape_labels(parent or figure, canvas.panels, theirs={*filter(None, theirs)})
     return figure
 
 
@@ -203,12 +202,6 @@ def legend_above(axes: Axes, above: float = 1.0, ncols: int = 4, **more: Any) ->
 def _measure(legend: Artist) -> Bbox:
     escape_labels(legend)
     return legend.get_window_extent()
-
-
-def escape_labels(parent: Artist) -> None:
-    """Escape labels before they are measured or laid out, which would parse them as math."""
-    canvas = current_canvas()
-    _escape_labels(parent, (), verbatim={canvas.title, canvas.footer})
 
 
 def label_log_axis(axis: Axis, subs: Sequence[int] = (1,)) -> None:
@@ -310,9 +303,9 @@ def add_title_and_note(figure: Figure, note: str, title: str = "") -> None:
     title, note = canvas.choose_text(canvas.title, title), canvas.choose_text(canvas.footer, note)
     parent = canvas.fig or figure
     points = 0.96 * 72 * (canvas.ax or parent).bbox.width / figure.dpi / font_scale()
-    if not isinstance(canvas.title, str) or "$" not in title:  # a line break would split math
+    if not canvas.is_formula(title):  # a line break would split it
         title = _wrap(title, points / 5.7)
-    if not isinstance(canvas.footer, str) or "$" not in note:
+    if not canvas.is_formula(note):
         note = _wrap(note, points / 3.6)
     if canvas.ax is not None:
         if title:  # above the letters of the faults, and a legend that is above the axes
@@ -370,15 +363,20 @@ def quantize_png(path: Path) -> bytes:
     return small.getvalue()
 
 
-def _escape_labels(parent: Artist, panels: Iterable[Axes], verbatim: Container[Any] = ()) -> None:
-    """Escape the labels, since they may come from untrusted scenarios and traces."""
+def escape_labels(parent: Artist, panels: Sequence[Axes] = (), theirs: Container[str] = ()) -> None:
+    """Make the labels plain text, since they may come from untrusted scenarios and traces.
+
+    Call this before they are measured or laid out, which parses them as math. A second call changes
+    nothing. ``theirs`` are the texts that the caller's figure had before, which are left alone.
+    """
     from matplotlib.text import Text
     from matplotlib.ticker import FuncFormatter
 
     ours = [text for axes in panels for text in axes.findobj(Text)]
     for text in (*ours, *(text for text in parent.findobj(Text) if text.get_text())):
-        if text.get_text() not in verbatim:
-            text.set_text(_escape_text(text.get_text()))
+        written = text.get_text()
+        if written not in theirs and not current_canvas().is_formula(written):
+            text.set_text(_escape_text(written))
             text.set_usetex(False)
     for axes in panels:
         for formatter in (axes.xaxis.get_major_formatter(), axes.yaxis.get_major_formatter()):
@@ -400,7 +398,7 @@ def freeze_layout(figure: Figure) -> None:
 
     The low-order bits of the layout solver's result depend on memory addresses.
     """
-    _escape_labels(figure, figure.axes)
+    escape_labels(figure, figure.axes)
     if figure.axes and (engine := figure.get_layout_engine()):
         engine.execute(figure)
     figure.set_layout_engine(None)  # "none" would lay it out again before each file
