@@ -1,5 +1,7 @@
 """A run's picture, at single instants and as a GIF."""
 
+import weakref
+
 import pytest
 
 import splitbrain as sb
@@ -58,6 +60,34 @@ def test_a_gif_moves_and_loops(run, tmp_path):
     with Image.open(result.path) as image:
         assert (image.format, image.info["loop"], result.kind) == ("GIF", 0, "picture")
         assert image.n_frames >= 30
+
+
+@pytest.mark.slow
+def test_a_gif_keeps_few_frames_in_memory(run, tmp_path, monkeypatch):
+    from PIL import Image
+
+    frames, most_alive = [], 0
+
+    def frame(picture, at_us, dpi):
+        nonlocal most_alive
+        image = Image.new("RGB", (8, 8), (len(frames), 0, 0))
+        frames.append(weakref.ref(image))
+        most_alive = max(most_alive, sum(one() is not None for one in frames))
+        return image
+
+    monkeypatch.setattr(Picture, "frame", frame)
+    sb.plot(run, out=tmp_path / "run.gif", dpi=30)
+    assert len(frames) >= 40 and most_alive <= 4
+
+
+def test_too_little_memory_for_a_plot_is_no_internal_error(run, tmp_path, monkeypatch):
+    def exhaust(*_, **__):
+        raise MemoryError
+
+    monkeypatch.setattr("matplotlib.figure.Figure.savefig", exhaust)
+    with pytest.raises(sb.PlotError, match=r"too little memory.*lower the size or the dpi"):
+        sb.plot(run, out=tmp_path / "run.gif")
+    assert not (tmp_path / "run.gif").exists()
 
 
 def test_a_gif_of_another_kind_is_refused(run, tmp_path):

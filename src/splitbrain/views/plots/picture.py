@@ -9,9 +9,9 @@ from __future__ import annotations
 import math
 import textwrap
 from dataclasses import replace
+from io import BytesIO
 from itertools import product
 from pathlib import Path
-from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.report.number_format import format_period
@@ -44,11 +44,12 @@ from splitbrain.views.plots.sweep_figure import SLIDE_SIZE
 
 if TYPE_CHECKING:
     from matplotlib.figure import Figure
+    from PIL.Image import Image
 
-_FRAMES_PER_SECOND = 10
+_FRAME_MS = 100
 _FRAMES_PER_HOP = 7
 _MIN_FRAMES, _MAX_FRAMES = 40, 200
-_LAST_FRAMES = 15  # a pause before the animation loops
+_LAST_FRAME_MS = 1600  # a pause before the animation loops
 _DPI = 113  # a slide of 1280 by 720 pixels
 _MAX_LABELLED_NODES = 12
 _LINE_LENGTH, _MAX_LINES = 34, 9  # of the timeline
@@ -111,6 +112,17 @@ class Picture:
         for text in (*self._ring.texts, *self._story.texts):
             escape_labels(text)
             text.set_in_layout(False)  # or the layout would depend on the instant
+
+    def frame(self, at_us: int, dpi: float) -> Image:
+        """Return the image of an instant."""
+        from PIL.Image import frombuffer  # a dependency of matplotlib
+
+        self.show(at_us)
+        pixels = BytesIO()
+        self.figure.savefig(pixels, format="rgba", dpi=dpi)
+        width, height = self.figure.get_size_inches()
+        size = int(width * dpi + 1e-8), int(height * dpi + 1e-8)  # as matplotlib rounds
+        return frombuffer("RGBA", size, pixels.getbuffer(), "raw", "RGBA", 0, 1).convert("RGB")
 
     def _draw_node(self, node: str, at_us: int) -> None:
         def is_now(span: Span) -> bool:
@@ -194,17 +206,16 @@ def picture_figure(run: RunView, choice: Choice) -> Figure:
 
 def save_animation(run: RunView, choice: Choice, path: Path) -> Path:
     """Write the picture as a GIF that loops. Raises PlotError as a space-time diagram does."""
-    from matplotlib.animation import PillowWriter
-
-    picture, writer = Picture(run, choice), PillowWriter(fps=_FRAMES_PER_SECOND)
+    picture, dpi = Picture(run, choice), current_canvas().dpi or _DPI
     freeze_layout(picture.figure)
-    with TemporaryDirectory() as folder:
-        draft = Path(folder) / "picture.gif"
-        writer.setup(picture.figure, draft, dpi=current_canvas().dpi or _DPI)
-        times_us = picture.frame_times_us()
-        for at_us in times_us + times_us[-1:] * _LAST_FRAMES:
-            picture.show(at_us)
-            writer.grab_frame()
-        writer.finish()
-        write_file(path, draft.read_bytes(), str(picture.figure.get_label()))
+    times_us = picture.frame_times_us()
+    # Pillow encodes each frame as it is drawn. matplotlib's writer would first collect them all,
+    # which takes gigabytes.
+    frames = (picture.frame(at_us, dpi) for at_us in times_us)
+    durations_ms = [_FRAME_MS] * (len(times_us) - 1) + [_LAST_FRAME_MS]
+    gif = BytesIO()
+    next(frames).save(
+        gif, "GIF", save_all=True, append_images=frames, duration=durations_ms, loop=0
+    )
+    write_file(path, gif.getvalue(), str(picture.figure.get_label()))
     return path
