@@ -248,13 +248,36 @@ def _without(folder: Path, known: FileManifest, obsolete: Iterable[str]) -> File
 def lock_result(
     folder: Path, is_other: Callable[[], bool], *, waits: bool = True
 ) -> Iterator[None]:
-    """Lock ``folder`` for a new result, and first move it aside if it holds another one."""
+    """Lock ``folder`` for a new result, and first move it aside if it holds another one.
+
+    Raises:
+        FieldError: If it holds another one, but cannot be moved.
+    """
     while True:
         with lock_folder(folder, waits=waits):
             if not is_other():
                 yield
                 return
+            _require_movable(folder)
             move_aside(folder)
+
+
+def _require_movable(folder: Path) -> None:
+    if folder.is_symlink():  # only the link is renamed
+        return
+    # A rename by its full path would succeed, and take the user's shell along.
+    if Path.cwd().is_relative_to(folder.resolve()):
+        reason = "you are working in it"
+    elif folder.is_mount():
+        reason = "it is a mount point"
+    else:
+        return
+    raise FieldError(
+        str(folder),
+        "a folder that can be moved aside",
+        hint=f"it holds an earlier result, and cannot be moved aside because {reason}; "
+        f"name a subfolder, such as {folder / 'next'}",
+    )
 
 
 def lock_folder(folder: Path, *, waits: bool = True) -> AbstractContextManager[None]:

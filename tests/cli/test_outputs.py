@@ -232,3 +232,17 @@ def test_a_failed_write_exits_with_2_and_names_the_file(writer, written, splitbr
     message = Path("stderr").read_text()
     assert code == 2, message
     assert re.search("cannot (use|write) (out|runs/)", message) and ".tmp" not in message
+
+
+@pytest.mark.parametrize("spelling", [".", "../here"])
+def test_the_working_directory_is_not_moved_aside(spelling, splitbrain, tiny, monkeypatch):
+    scenario, here = Path(tiny).resolve(), Path("here").resolve()
+    here.mkdir()
+    monkeypatch.chdir(here)
+    assert splitbrain("run", scenario, "--seed", 1, "--json", "-o", spelling).exit_code == 0
+    first = Path("result.json").read_bytes()
+    refused = splitbrain("run", scenario, "--seed", 2, "--json", "-o", spelling)
+    assert refused.exit_code == 2
+    assert "cannot be moved aside" in refused.stderr and "name a subfolder" in refused.stderr
+    assert (here / "result.json").read_bytes() == first
+    assert splitbrain("run", scenario, "--seed", 2, "--json", "-o", "next").exit_code == 0
