@@ -16,6 +16,13 @@ import grpc
 __all__ = ["CONFIG", "Hedging", "all_of", "options"]
 
 KV = "splitbrain.v1.KV"
+_RETRY_POLICY = {
+    "maxAttempts": 4,
+    "initialBackoff": "0.05s",
+    "maxBackoff": "0.5s",
+    "backoffMultiplier": 2,
+    "retryableStatusCodes": ["UNAVAILABLE", "RESOURCE_EXHAUSTED"],
+}
 CONFIG: dict[str, Any] = {
     "loadBalancingConfig": [{"round_robin": {}}],
     "healthCheckConfig": {"serviceName": KV},
@@ -25,13 +32,14 @@ CONFIG: dict[str, Any] = {
             "name": [{"service": KV}],
             "timeout": "10s",
             "waitForReady": True,
-            "retryPolicy": {
-                "maxAttempts": 4,
-                "initialBackoff": "0.05s",
-                "maxBackoff": "0.5s",
-                "backoffMultiplier": 2,
-                "retryableStatusCodes": ["UNAVAILABLE", "RESOURCE_EXHAUSTED"],
-            },
+            "retryPolicy": _RETRY_POLICY,
+        },
+        # A timeout covers a whole call, so it would end a healthy stream. gRPC applies only the
+        # most specific entry that names a method.
+        {
+            "name": [{"service": KV, "method": "Watch"}, {"service": KV, "method": "Session"}],
+            "waitForReady": True,
+            "retryPolicy": _RETRY_POLICY,
         },
         {
             "name": [{"service": KV, "method": "Get"}],
@@ -51,6 +59,8 @@ CONFIG: dict[str, Any] = {
     ],
 }
 """Service config for a channel to all nodes of a cluster.
+
+A call has a deadline of 10 s, except the streams ``Watch`` and ``Session``, which have none.
 
 Every call needs the metadata ``("splitbrain-forward", "1")``. The channel sends calls to the nodes
 in turn, and without it a follower refuses them as FAILED_PRECONDITION, which is not retried.

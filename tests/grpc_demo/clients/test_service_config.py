@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from typing import Any
 
 import grpc
@@ -59,6 +60,41 @@ async def test_reads_on_a_cluster_need_the_forwarding_metadata(shared: Any) -> N
         for _ in range(9):
             call = stub.Get(pb.GetRequest(key="x"), metadata=forward)
             assert await call.code() == grpc.StatusCode.OK
+
+
+class Silent(Canned):
+    """Answers no call, and ends its streams when told to."""
+
+    def __init__(self) -> None:
+        super().__init__("")
+        self.may_end = asyncio.Event()
+
+    async def Watch(self, request: Any, context: Any) -> None:
+        await self.may_end.wait()
+
+    Put = Session = Watch
+
+
+async def test_streams_outlast_the_deadline_of_a_call() -> None:
+    methods = [
+        {**method, "timeout": "0.1s"} if "timeout" in method else method
+        for method in CONFIG["methodConfig"]
+    ]
+    server, config = Silent(), {**CONFIG, "healthCheckConfig": {}, "methodConfig": methods}
+    async with (
+        serving(server) as addresses,
+        grpc.aio.insecure_channel(all_of(addresses), options=options(config)) as channel,
+    ):
+        stub: Any = KVStub(channel)
+        streams = {"Watch": stub.Watch(pb.WatchRequest()), "Session": stub.Session()}
+        for _ in range(2):
+            assert await stub.Put(pb.PutRequest()).code() == grpc.StatusCode.DEADLINE_EXCEEDED
+        server.may_end.set()
+        codes = {name: await stream.code() for name, stream in streams.items()}
+    service = pb.DESCRIPTOR.services_by_name["KV"]
+    assert codes == {
+        one.name: grpc.StatusCode.OK for one in service.methods if one.server_streaming
+    }
 
 
 def test_a_config_without_hedging_is_refused() -> None:
