@@ -19,6 +19,8 @@ from splitbrain._runtime.example_tally import OPEN, Tally
 if TYPE_CHECKING:
     from pluggy import Result
 
+    from splitbrain.testing.subtests import Subtests
+
 _ROWS = "splitbrain_caveats"  # an attribute of a report; a property would also go into JUnit files
 _LIMITS = "splitbrain_limits"
 
@@ -26,9 +28,16 @@ _LIMITS = "splitbrain_limits"
 class CaveatRows:
     """The pytest hook that attaches the rows of a case's runs to its report."""
 
+    def __init__(self, subtests: Subtests) -> None:
+        self._subtests = subtests
+
     @pytest.hookimpl(hookwrapper=True)
-    def pytest_runtest_makereport(self) -> Generator[None, Result[pytest.TestReport]]:
+    def pytest_runtest_makereport(
+        self, item: pytest.Item
+    ) -> Generator[None, Result[pytest.TestReport]]:
         report = (yield).get_result()
+        if self._subtests.is_subtest_report(item):
+            return
         if report.when == "call" and OPEN and OPEN[-1].caveat_rows:
             setattr(report, _ROWS, OPEN[-1].caveat_rows)
             if report.passed:

@@ -6,6 +6,7 @@ the labels, and turns the skips beyond the limit into failures. It also fails th
 seed tested a required rule, or if a property cannot fail.
 
 The limit is a quarter of the selected seeds, so a seed without activity fails when it runs alone.
+A case counts once, with the runs of all its subtests. A skip within a subtest ends only that.
 """
 
 from __future__ import annotations
@@ -26,6 +27,7 @@ if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
     from splitbrain.search.campaign.invariant_trials import InvariantTrials
     from splitbrain.sim.campaign.result_store import Row
+    from splitbrain.testing.subtests import Subtests
 
 TOO_MANY = "more than a quarter of the test's seeds had too little activity"
 REMARK = "splitbrain_remark"
@@ -56,7 +58,8 @@ class _CaseSummary(TypedDict):
     cases: int  # how many cases the test has
     rows: list[Row]  # one for each run, as in a campaign's results: the rules that it tested
     notes: list[str]  # about invariants that cannot fail; each is printed as a `REMARK`
-    is_harsh: bool  # whether the case was skipped because its environment left too little to check
+    harsh: list[Row]  # the runs that were skipped, as their environment left too little to check
+    has_failed_subtest: bool
 
 
 class _Case(NamedTuple):
@@ -65,20 +68,21 @@ class _Case(NamedTuple):
     rows: list[Row]
     notes: list[str]
     has_failed: bool
-    is_harsh: bool
+    harsh: list[Row]
 
 
 class VacuousSeeds:
     """The pytest hooks for one session. ``parameter`` is the name of the seed's fixture."""
 
-    def __init__(self, parameter: str) -> None:
+    def __init__(self, parameter: str, subtests: Subtests) -> None:
         self._parameter = parameter
+        self._subtests = subtests
         self._cases: dict[object, list[str]] = defaultdict(list)  # by `_apart_from_seed`
         # A case is identified by its node id, and a test by that of its first case.
         # In the process that runs the cases:
         self._label_by_case: dict[str, _SkipLabel] = {}
         self._rows_by_case: dict[str, list[Row]] = defaultdict(list)
-        self._harsh_cases: set[str] = set()
+        self._harsh_by_case: dict[str, list[Row]] = defaultdict(list)
         self._trials_by_test: dict[str, InvariantTrials] = {}
         # In the process that receives all reports:
         self._skipped_seeds_by_test: dict[str, list[int]] = {}
@@ -115,12 +119,13 @@ class VacuousSeeds:
         __tracebackhide__ = True
         if len(self._cases_of_test(item)) == 1:
             return
-        if lacks_nodes(decision_fields(run)):
-            self._harsh_cases.add(item.nodeid)
+        row = decision_fields(run)
+        if lacks_nodes(row):
+            self._harsh_by_case[item.nodeid].append(row)
             pytest.skip(f"seed {run.seed} keeps down nodes without which a property need not hold")
         if run.scenario.environment is None:
             pytest.skip(f"seed {run.seed} has no faults, which the checks need")
-        self._harsh_cases.add(item.nodeid)
+        self._harsh_by_case[item.nodeid].append(row)
         pytest.skip(f"the environment of seed {run.seed} left too little to check")
 
     def _cases_of_test(self, item: pytest.Item) -> list[str]:
@@ -158,24 +163,31 @@ class VacuousSeeds:
     ) -> Generator[None, Result[pytest.TestReport]]:
         """Label the report of a case with its runs, and with whether it was skipped as vacuous."""
         report = (yield).get_result()
+        if self._subtests.is_subtest_report(item):
+            return
+        has_failed_subtest = self._subtests.has_failed(item)
+        has_failed = report.failed or has_failed_subtest
         # Every case reports once, even without a run, so that the last one can be recognized.
         is_outcome = report.when == "call" or (report.when == "setup" and not report.passed)
         if is_outcome and self._parameter in getattr(item, "fixturenames", ()):
             cases = self._cases_of_test(item)
             rows = self._rows_by_case.pop(item.nodeid, [])
             is_last = item.nodeid == cases[-1]
-            notes = self._invariant_notes(item) if is_last and not report.failed else []
+            notes = self._invariant_notes(item) if is_last and not has_failed else []
             summary: _CaseSummary = {
                 "test": cases[0],
                 "cases": len(cases),
                 "rows": rows,
                 "notes": notes,
-                "is_harsh": item.nodeid in self._harsh_cases,
+                "harsh": self._harsh_by_case.pop(item.nodeid, []),
+                "has_failed_subtest": has_failed_subtest,
             }
             setattr(report, _ROWS, summary)
-        if (label := self._label_by_case.pop(item.nodeid, None)) and report.skipped:
+        label = self._label_by_case.pop(item.nodeid, None)
+        if label and is_outcome and not has_failed:
             setattr(report, _LABEL, label)
             line_number = (item.location[1] or 0) + 1  # `location` counts from 0
+            report.outcome = "skipped"  # it is not yet if the skip ended only a subtest
             report.longrepr = str(item.path), line_number, label["why"]  # pytest's form for a skip
 
     @pytest.hookimpl(tryfirst=True)
@@ -190,15 +202,14 @@ class VacuousSeeds:
                 report.longrepr = f"{label['why']}\n{TOO_MANY}: {listed}"
         if summary := getattr(report, _ROWS, None):
             reported = self._reported_by_test[summary["test"]]
-            reported.append(
-                _Case(summary["rows"], summary["notes"], report.failed, summary["is_harsh"])
-            )
-            if len(reported) == summary["cases"] and not report.failed:
+            is_failure = report.failed or summary["has_failed_subtest"]
+            reported.append(_Case(summary["rows"], summary["notes"], is_failure, summary["harsh"]))
+            if len(reported) == summary["cases"] and not is_failure:
                 rows = [row for case in reported for row in case.rows]
                 _require_coverage(report, rows)
                 # Under pytest-xdist, only the controller knows whether every case has passed.
                 has_failed = any(case.has_failed for case in reported)
-                harsh = [case.rows[-1] for case in reported if case.is_harsh]
+                harsh = [row for case in reported for row in case.harsh]
                 if harsh and not has_failed:
                     _require_decisions(report, harsh, rows)
                 _add_remarks(report, MethodCoverage(rows).notes(has_failed=has_failed))
