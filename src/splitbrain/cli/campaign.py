@@ -76,8 +76,9 @@ _TRACED_SEEDS = 20  # a run of real servers takes seconds
     metavar="dask[://HOST:PORT]",
     help="Use the Dask cluster at this address; 'dask' alone starts a local one. To start a "
     "cluster, run `dask scheduler` on one machine, and `dask worker HOST:8786 --nworkers -1 "
-    "--nthreads 1` on each. Workers may join or leave at any time. They are sent the scenario and "
-    "your modules, but need the same version of splitbrain and your other dependencies. Whoever "
+    "--nthreads 1` on each. Install the same version of splitbrain on the scheduler and on every "
+    "worker. Workers may join or leave at any time, and need no shared disk. They are sent the "
+    "scenario and your modules, but not your other dependencies, programs or data files. Whoever "
     "reaches the scheduler's port can run code on its workers, so use a trusted network.",
 )
 @click.option(

@@ -39,7 +39,8 @@ def test_custom_protocol_runs_on_workers_started_in_another_directory(latch: Pat
     reported = elsewhere / "scheduler.json"
     env = {**os.environ, "PYTHONPATH": str(ROOT)}
     dask = [sys.executable, "-m", "dask"]
-    asked = ["--host", "127.0.0.1", "--scheduler-file", str(reported)]
+    asked = ["--host", "127.0.0.1", "--dashboard-address", "127.0.0.1:0"]
+    asked += ["--scheduler-file", str(reported)]
     started = [
         subprocess.Popen([*dask, *words], cwd=elsewhere, env=env, stderr=subprocess.DEVNULL)
         for words in (

@@ -8,6 +8,7 @@ import sys
 import tempfile
 import threading
 import time
+from concurrent.futures import BrokenExecutor
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -146,6 +147,19 @@ def test_a_killed_worker_reports_its_stack(tmp_path: Path, monkeypatch: pytest.M
     pool.close()
     assert found.pop(3).value[-1].startswith("test_crash_report.py:")
     assert found == {seed: Outcome(seed, seed) for seed in (1, 2, 4, 5, 6)}
+
+
+@pytest.mark.slow
+def test_a_hung_worker_that_lacks_the_folder_is_killed_and_logs_its_stack(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setenv(HANDLER_TIME, "0.2")
+    job, pool = partial(compute, str(tmp_path / "on-another-machine")), ProcessPool(1)
+    assert pool.submit(job, [1]).result()[0] == [1]
+    with pytest.raises(BrokenExecutor):
+        pool.submit(job, [3]).result()
+    pool.close()
+    assert "in compute" in capfd.readouterr().err
 
 
 # -- Ctrl-C ---------------------------------------------------------------------------------------

@@ -3,6 +3,9 @@
 Each worker writes its current seed to its own file. If the run hangs in native code, the
 :mod:`watchdog <splitbrain._runtime.watchdog>` appends the stack traces and kills the process. If
 the campaign is interrupted, the worker appends its current source location.
+
+A Dask worker on another machine cannot write to the campaign's folder. It leaves no report, and the
+stack traces of a hang go to its log.
 """
 
 from __future__ import annotations
@@ -10,6 +13,7 @@ from __future__ import annotations
 import os
 import re
 import signal
+import sys
 import threading
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
@@ -43,15 +47,23 @@ def crash_reporting(folder: str, seed: int, key: int | None = None) -> Iterator[
             error.add_note(f"seed {seed} was at {describe_error_location(error)}")
             raise
         return
-    os.pwrite(_file(folder), b"%20d\n" % (seed if key is None else key), 0)
+    if (descriptor := _file(folder)) is not None:
+        os.pwrite(descriptor, b"%20d\n" % (seed if key is None else key), 0)
     yield
 
 
 @cache
-def _file(folder: str) -> int:
-    """Open this worker's report file, install the termination hooks, and return the descriptor."""
+def _file(folder: str) -> int | None:
+    """Open this worker's report file, install the termination hooks, and return the descriptor.
+
+    Return None if the worker cannot write to ``folder``.
+    """
     path = Path(folder) / str(os.getpid())
-    file = open(path, "wb", buffering=0)  # noqa: SIM115 (as long as the worker lives)
+    try:
+        file = open(path, "wb", buffering=0)  # noqa: SIM115 (as long as the worker lives)
+    except OSError:
+        _worker_lifetime.enter_context(kill_on_hang(sys.__stderr__ or sys.stderr))
+        return None
     file.write(b" " * 20 + b"\n")
 
     def interrupted(number: int, frame: FrameType | None) -> None:
