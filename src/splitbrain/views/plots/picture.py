@@ -122,7 +122,7 @@ class Picture:
         self.figure.savefig(pixels, format="rgba", dpi=dpi)
         width, height = self.figure.get_size_inches()
         size = int(width * dpi + 1e-8), int(height * dpi + 1e-8)  # as matplotlib rounds
-        return frombuffer("RGBA", size, pixels.getbuffer(), "raw", "RGBA", 0, 1).convert("RGB")
+        return frombuffer("RGBA", size, pixels.getvalue(), "raw", "RGBA", 0, 1).convert("RGB")
 
     def _draw_node(self, node: str, at_us: int) -> None:
         def is_now(span: Span) -> bool:
