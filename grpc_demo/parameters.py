@@ -9,8 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from contextlib import suppress
 from difflib import get_close_matches
-from inspect import get_annotations
-from typing import Any, Literal, get_type_hints
+from typing import Any, Literal
 
 from splitbrain._runtime.parameters import (
     ValueParser,
@@ -21,6 +20,7 @@ from splitbrain._runtime.parameters import (
     written_name,
 )
 from splitbrain.grpc_demo.codec.field_types import matches_type
+from splitbrain.protocols.hints import own_annotations, type_hints
 from splitbrain.protocols.machines import MACHINES
 from splitbrain.protocols.spec import spec_of
 
@@ -62,9 +62,9 @@ def read_parameters(cls: type, written: Mapping[str, Any]) -> dict[str, Any]:
 
 def _type_hints(cls: type) -> dict[str, Any]:
     try:
-        return get_type_hints(cls)
-    except NameError, TypeError:  # an annotation that exists for type checkers only
-        return {name: Any for base in cls.__mro__ for name in get_annotations(base)}
+        return type_hints(cls)
+    except NameError, TypeError:  # as for a function's local class, named in quotes
+        return {name: Any for base in cls.__mro__ for name in own_annotations(base)}
 
 
 def _parse(value: object, annotation: Any, default: object, *, duration: bool) -> Any:

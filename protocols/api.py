@@ -344,8 +344,8 @@ def process(cls: Any = None, /, *, clock: bool = False, client: type | None = No
 
     **State** is declared with :func:`durable` or :func:`volatile`; handlers may assign no other
     attribute. Values must be immutable: ``None``, ``bool``, ``int``, ``float``, ``str``, ``bytes``,
-    enum members, or tuples, frozensets, frozen dataclasses, ``Map`` and ``Log`` of these. Change a
-    field by assigning a new value.
+    enum members, sentinels, or tuples, frozensets, frozendicts, frozen dataclasses, ``Map`` and
+    ``Log`` of these. Change a field by assigning a new value.
 
     **Handlers** are methods decorated with :func:`on`, :func:`on_timer`, :func:`on_operation` or
     :func:`on_observation`. An optional ``on_start(self, ctx)`` runs at boot and after every

@@ -1,23 +1,30 @@
 """Canonical forms of values: bytes for digests, plain data for traces, and the immutability check.
 
 ``encode`` is injective over the values that fields and messages may hold: two values have the
-same bytes exactly if they are equal and of the same types. It depends on no hash order.
+same bytes exactly if they are equal and of the same types. It depends on no hash order. Two
+frozendicts must also have the same order, because a handler can tell them apart by iterating.
 """
 
 from __future__ import annotations
 
 import dataclasses
 import hashlib
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from enum import Enum
+from functools import partial
+from gc import get_referents
+from itertools import chain
 from math import isfinite
 from typing import Any
 
-from splitbrain.protocols.values import Log, Map
+from splitbrain.protocols.values import FrozenDict, Log, Map, Sentinel, in_order
 
 LEAVES: frozenset[type] = frozenset({int, str, bool, type(None), float, bytes})
 JSON_SCALARS = LEAVES - {float, bytes}
 """Types that JSON represents unchanged. Floats are excluded because JSON lacks inf and nan."""
+_BUILT_IN = LEAVES | {tuple, frozenset, range, FrozenDict, Sentinel, Log, Map}
+_LEAVES_AND_TUPLES = LEAVES | {tuple}
+_SHORT = 8
 _IMMUTABLE_ALTERNATIVES: dict[type, str] = {
     list: "a tuple or a Log",
     dict: "a Map",
@@ -56,57 +63,86 @@ def enum_name(member: Enum) -> str:
 
 
 def describe_mutability(value: object) -> str | None:
-    """Return the reason why ``value`` is not allowed in a field or message, or None if it is.
+    """Return the reason why ``value`` is not allowed in a field, or None if it is.
 
-    Allowed: None, bool, int, float, str, bytes, Enum, and tuples, frozensets, frozen
-    dataclasses, :class:`Log` and :class:`Map` of such values.
+    Allowed: None, bool, int, float, str, bytes, Enum, sentinel, and tuples, frozensets,
+    frozendicts, frozen dataclasses, :class:`Log` and :class:`Map` of such values. The last two are
+    not searched, so that a step costs no more than it changes; `DEEP_CHECKS` search them.
     """
     cls = type(value)
     return None if cls in LEAVES else MUTABILITY_CHECKS[cls](value)
 
 
-def _build_mutability_check(cls: type) -> Callable[[Any], str | None]:
+def _build_mutability_check(cls: type, *, is_deep: bool) -> Callable[[Any], str | None]:
     """Build the function that checks whether instances of a class are immutable."""
-    if cls in LEAVES or issubclass(cls, Enum | range):
-        return lambda value: None
-    if issubclass(cls, tuple | frozenset):
-        return _find_mutability_problem
-    if issubclass(cls, Log):  # older entries were checked when they were appended
+    checks = DEEP_CHECKS if is_deep else MUTABILITY_CHECKS
+
+    def check_items(values: Any) -> str | None:
+        for value in values:
+            if type(value) not in LEAVES:
+                problem: str | None = checks[type(value)](value)
+                if problem:
+                    return problem
+        return None
+
+    def check_tuple(values: tuple[Any, ...]) -> str | None:
+        # Gossip sends long tables of nested tuples. Check those a level at a time, in C.
+        if len(values) > _SHORT:
+            level: Sequence[object] = values
+            while level and _LEAVES_AND_TUPLES.issuperset(map(type, level)):
+                level = get_referents(*level)  # the items of the tuples
+            if not level:
+                return None
+        return check_items(values)
+
+    if not is_shallowly_immutable(cls):
+        problem = _describe_refused_class(cls)
+        return lambda value: problem
+    if cls is tuple:
+        return check_tuple
+    if cls is frozenset or (cls is Log and is_deep):
+        return check_items
+    if cls is FrozenDict:
+        return lambda value: check_items(value) or check_items(value.values())
+    if cls is Map and is_deep:  # a trace holds any key, as text
+        return lambda value: check_items(item for _, item in value.raw_items())
+    if cls is Log:  # older entries were checked when they were appended
         return lambda log: (
             describe_mutability(log[log.last_index]) if log.last_index >= log.first else None
         )
-    if issubclass(cls, Map):  # keys are hashable; values were checked as fields or messages
-        return lambda value: None
-    if is_value_class(cls):
+    if is_value_class(cls) and not issubclass(cls, Enum):
         names = tuple(field.name for field in dataclasses.fields(cls))  # type: ignore[arg-type]
         tests = [f"(type(x := v.{n}) not in leaves and checks[type(x)](x))" for n in names]
-        scope = {"leaves": LEAVES, "checks": MUTABILITY_CHECKS}
+        scope = {"leaves": LEAVES, "checks": checks}
         check: Callable[[Any], Any] = eval(f"lambda v: {' or '.join([*tests, 'None'])}", scope)
         return check
-    problem = (
-        f"a {cls.__name__} is mutable; use {_IMMUTABLE_ALTERNATIVES.get(cls, 'a frozen dataclass')}"
+    return lambda value: None
+
+
+def _describe_refused_class(cls: type) -> str:
+    if issubclass(cls, type):
+        return "a class is no value; use an instance of it"
+    if cls.__hash__ in (None, object.__hash__):
+        alternative = _IMMUTABLE_ALTERNATIVES.get(cls, "a frozen dataclass")
+        return f"a {cls.__name__} is mutable; use {alternative}"
+    return (
+        f"a {cls.__name__} cannot be written to a trace; use a frozen dataclass, or a plain "
+        "number, string or tuple"
     )
-    return lambda value: problem
 
 
-MUTABILITY_CHECKS = PerType(_build_mutability_check)
+MUTABILITY_CHECKS: PerType = PerType(partial(_build_mutability_check, is_deep=False))
 """`describe_mutability` by type, for hot paths."""
-
-
-def _find_mutability_problem(values: Any) -> str | None:
-    for value in values:
-        if type(value) not in LEAVES:
-            problem: str | None = MUTABILITY_CHECKS[type(value)](value)
-            if problem:
-                return problem
-    return None
+DEEP_CHECKS: PerType = PerType(partial(_build_mutability_check, is_deep=True))
+"""Like `MUTABILITY_CHECKS`, but of the whole value. A trace can hold whatever they accept."""
 
 
 def is_shallowly_immutable(cls: type) -> bool:
-    """Return whether ``cls`` is an immutable type, without checking the values it contains."""
-    if cls in LEAVES or issubclass(cls, Enum | tuple | frozenset | Log | Map | range):
-        return True
-    return is_value_class(cls)
+    """Return whether ``cls`` is an immutable type, without checking the values it contains.
+
+    A subclass of a built-in type, such as a named tuple, is none: no codec could restore it.
+    """
+    return cls in _BUILT_IN or issubclass(cls, Enum) or is_value_class(cls)
 
 
 def encode(value: object) -> bytes:
@@ -190,6 +226,8 @@ _ENCODERS: dict[type, Callable[[Any, Callable[[bytes], object]], object]] = {
     range: lambda v, put: _write_sequence_encoding(b"R(", (v.start, v.stop, v.step), put),
     frozenset: _write_set_encoding,
     Map: _write_map_encoding,
+    FrozenDict: lambda v, put: _write_sequence_encoding(b"D(", chain(*v.items()), put),
+    Sentinel: lambda v, put: put(_encode_length_prefixed(b"u", v.__name__.encode())),
     Log: lambda v, put: _write_sequence_encoding(b"L%d(" % v.first, v, put),
 }
 
@@ -261,6 +299,8 @@ _PLAIN = PerType(
         tuple: to_json_list,
         Log: lambda v: {"first": v.first, "entries": to_json_list(v)},
         Map: lambda v: {to_json_key(k): to_json_data(x) for k, x in v.items()},
+        FrozenDict: lambda v: {to_json_key(k): to_json_data(v[k]) for k in in_order(v)},
+        Sentinel: lambda v: {"$": v.__name__},
         frozenset: lambda v: to_json_list(sorted(v, key=encode)),
         range: lambda v: [v.start, v.stop, v.step],
     },

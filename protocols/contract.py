@@ -9,8 +9,8 @@ from functools import cache
 from operator import attrgetter
 from typing import Any, Literal, NamedTuple, TypeVar, get_args
 
+from splitbrain.protocols.hints import own_annotations, signature_of
 from splitbrain.protocols.spec import spec_of
-from splitbrain.protocols.value_class import own_annotations
 
 C = TypeVar("C", bound=type)
 Membership = Literal["fixed", "changing"]
@@ -256,7 +256,7 @@ def _new_process(cls: type, guesses: tuple[tuple[str, str], ...]) -> object:
 
 
 def _attribute_names(cls: type) -> set[str]:
-    annotated = {name for base in cls.__mro__ for name in getattr(base, "__annotations__", ())}
+    annotated = {name for base in cls.__mro__ for name in own_annotations(base)}
     return annotated.union(dir(cls))
 
 
@@ -286,7 +286,7 @@ def _parse_callers(given: object, cls: type) -> tuple[Callable[..., Any], ...]:
         if not (inspect.isfunction(entry) and inspect.isgeneratorfunction(entry)):
             given = getattr(entry, "__name__", None) or reprlib.repr(entry)
             raise TypeError(f"{expected} be its operations, or functions that yield, got {given}")
-        if {"think", "think_us"} & inspect.signature(entry).parameters.keys():
+        if {"think", "think_us"} & signature_of(entry).parameters.keys():
             raise TypeError(f"{expected} have no parameter `think`; rename it in {entry.__name__}")
     names = [entry.__name__ for entry in entries]
     if len(set(names)) < len(names):  # a workload finds them by name

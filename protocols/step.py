@@ -125,17 +125,11 @@ def check_delay(after: Delay) -> None:
 
 
 _SENDABLE: dict[type, bool] = {}
+_DEEP_CHECKS = canonical.DEEP_CHECKS
 
 
 def validate_message[T](value: T) -> T:
-    """Return ``value`` if it is a hashable message; otherwise raise ProtocolError."""
-    try:
-        hash(value)
-    except TypeError as error:
-        raise ProtocolError(
-            f"{value!r} cannot be sent: {error} inside it; message fields must be immutable, "
-            "so use tuples, frozensets or Maps"
-        ) from None
+    """Return ``value`` if it is an immutable message; otherwise raise ProtocolError."""
     cls = type(value)
     if cls not in _SENDABLE:
         if isinstance(value, type):
@@ -145,17 +139,31 @@ def validate_message[T](value: T) -> T:
             )
         if not canonical.is_value_class(cls):
             raise ProtocolError(f"{value!r} cannot be sent: declare its class with @message")
+        if cls.__hash__ is None:
+            raise ProtocolError(f"{value!r} cannot be sent: its class is unhashable")
         _SENDABLE[cls] = True
+    if problem := _DEEP_CHECKS[cls](value):
+        raise ProtocolError(f"{value!r} cannot be sent: {problem}")
     return value
 
 
+def validate_value(value: object) -> None:
+    """Raise ProtocolError unless a trace can hold a result, a timer or an observation."""
+    if problem := _DEEP_CHECKS[type(value)](value):
+        if isinstance(value, type):
+            name = value.__name__
+            raise ProtocolError(f"expected an instance, but {name} is a class: write {name}(…)")
+        raise ProtocolError(f"{value!r} is no valid result, timer or observation: {problem}")
+
+
 def require_outcome_type(outcome: object) -> None:
-    """Raise ProtocolError unless ``outcome`` is an ``Outcome``."""
+    """Raise ProtocolError unless ``outcome`` is an ``Outcome`` with an immutable value."""
     if not isinstance(outcome, Outcome):
         raise ProtocolError(
             f"reply() was given {outcome!r} instead of an Outcome: "
             f"write ok({outcome!r}), fail(reason) or info(reason)"
         )
+    validate_value(outcome.value)
 
 
 class Recording(Context):
@@ -200,6 +208,7 @@ class Recording(Context):
 
     def set_timer(self, timer: object, /, after: Delay) -> None:
         check_delay(after)
+        validate_value(timer)
         self.effects.append(SetTimer(timer, after))
 
     def cancel_timer(self, timer: object, /) -> None:
@@ -213,6 +222,7 @@ class Recording(Context):
         return options[0] if self._choose is None else cast(T, self._choose(options))
 
     def observe(self, observation: object, /) -> None:
+        validate_value(observation)
         self.effects.append(Observe(observation))
 
     def sign(self, value: T, /) -> Signed[T]:

@@ -15,6 +15,8 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from functools import cache
 from types import CellType, CodeType, FunctionType, ModuleType, UnionType
 
+from splitbrain.protocols.deferred_names import global_value
+from splitbrain.protocols.hints import own_annotations
 from splitbrain.protocols.spec import spec_of
 
 _TIMING_METHODS = ("now", "set_timer")  # of `Context`
@@ -35,7 +37,7 @@ def adds_timing(cls: type, base: type) -> bool:
     handlers = [handler.__name__ for handler in spec.timers.values()]
     if any(name in vars(one) for one in added for name in handlers):
         return True
-    if any(name in inspect.get_annotations(one) for one in added for name in spec.inner):
+    if any(name in own_annotations(one) for one in added for name in spec.inner):
         return True
     return any(name in _TIMING_METHODS for name in _names_added(cls, base))
 
@@ -52,7 +54,7 @@ def _names_added(cls: type, base: type) -> Iterator[str]:
     fields: list[object] = []
     for one in added:
         namespace = getattr(inspect.getmodule(one), "__dict__", {})
-        for name, annotation in inspect.get_annotations(one).items():
+        for name, annotation in own_annotations(one).items():
             named = _look_up(re.findall(r"\w+", str(annotation)), namespace)
             fields += (defaults.get(name), annotation, *named)
     return _names_used_by([*added, *_own_code_in(fields)], skipped=base.__mro__)
@@ -87,9 +89,9 @@ def _names_used_by(code: Iterable[object], skipped: Iterable[type]) -> Iterator[
 
 def _look_up(names: list[str], namespace: Mapping[str, object]) -> list[object]:
     """Return what names may refer to: in a namespace, or in the modules that they name there."""
-    used = [namespace.get(name) for name in names]
+    used = [global_value(namespace, name) for name in names]
     modules = [one for one in used if isinstance(one, ModuleType)]
-    return [*used, *(vars(one).get(name) for one in modules for name in names)]
+    return [*used, *(global_value(vars(one), name) for one in modules for name in names)]
 
 
 def _own_code_in(values: Iterable[object]) -> Iterator[object]:

@@ -7,17 +7,10 @@ creates millions of instances.
 from __future__ import annotations
 
 import dataclasses
-import inspect
-from annotationlib import Format
 from collections.abc import Callable
 from dataclasses import MISSING
 from typing import Any, cast, dataclass_transform
 from zlib import crc32
-
-
-def own_annotations(cls: type) -> dict[str, Any]:
-    """Return the annotations in a class's body, which may name a class that is defined later."""
-    return inspect.get_annotations(cls, format=Format.FORWARDREF)
 
 
 @dataclass_transform(frozen_default=True)

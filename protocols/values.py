@@ -8,6 +8,7 @@ copies nothing. ``Map`` iterates in sorted key order, so that runs do not depend
 
 from __future__ import annotations
 
+import builtins
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import fields, is_dataclass
 from enum import Enum
@@ -35,6 +36,10 @@ Payload = Annotated[T, PAYLOAD]
 """Marks an operation's argument that differs in every drawn call, as in ``line: Payload[str]``."""
 Key = Annotated[T, KEY]
 """Marks an operation's argument that drawn calls often share, as in ``item: Key[str]``."""
+
+# Python 3.15 has both. On 3.14, a class without instances takes the place of each.
+FrozenDict: type[Any] = getattr(builtins, "frozendict", type("frozendict", (), {}))
+Sentinel: type[Any] = getattr(builtins, "sentinel", type("sentinel", (), {}))
 
 _CHUNK = 32
 _MAX_CHANGES = 1024  # maximum length of a Map's change history
@@ -371,6 +376,8 @@ class Map[K, V](Mapping[K, V]):
 
 
 _new_map = Map.__new__
+MAPS: tuple[type[Map[Any, Any]], type[Any]] = (Map, FrozenDict)
+"""The mappings that a field or a message may hold."""
 
 
 def _immutable_items[K, V](items: Mapping[K, V] | Iterable[tuple[K, V]]) -> dict[K, V]:
@@ -436,6 +443,10 @@ def _sort_key(value: Any) -> tuple[Any, ...]:
     kind = type(value).__name__
     if isinstance(value, Enum):
         return kind, value.name or ""
+    if isinstance(value, Sentinel):
+        return kind, value.__name__
+    if isinstance(value, FrozenDict):
+        return kind, sorted(map(_sort_key, value.items()))
     if isinstance(value, frozenset):
         return kind, sorted(map(_sort_key, value))
     if is_dataclass(value):

@@ -15,7 +15,7 @@ from typing import Any, TypeVar, cast
 
 from splitbrain._runtime.manual import note_manual_paths
 from splitbrain._runtime.text import truncate
-from splitbrain.protocols.values import Map
+from splitbrain.protocols.values import MAPS, Map
 
 Path = tuple[str | int, ...]
 D = TypeVar("D")
@@ -255,7 +255,7 @@ def thaw_data(value: object) -> Any:
     """Convert tuples back to lists and Maps back to dicts, recursively."""
     if isinstance(value, tuple):
         return list(map(thaw_data, value))
-    if isinstance(value, Map):
+    if isinstance(value, MAPS):
         return {key: thaw_data(item) for key, item in value.items()}
     return value
 

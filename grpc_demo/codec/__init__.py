@@ -4,11 +4,12 @@ The encoding is one version byte followed by MessagePack. Numbers, strings, byte
 are encoded natively; every other value is an array that starts with a tag:
 
     0 tuple · 1 frozenset · 2 Map · 3 Log · 4 range · 5 integer beyond 64 bits, in hex
+    6 frozendict · 7 sentinel, as its module and name
     ≥ 16    a class instance: the class number, then its fields (for an Enum, the member name)
 
 A class number is a hash of the class name and field names, so programs with different definitions
 of a class reject each other's values. The encoding is canonical: frozensets and Maps are sorted by
-their encoded bytes.
+their encoded bytes. A frozendict keeps its order, which a handler can observe.
 
 Decoding instantiates only registered classes and checks fields against their annotations
 (:mod:`splitbrain.grpc_demo.codec.field_types`). Anything else raises :class:`CodecError`.
@@ -18,8 +19,9 @@ from __future__ import annotations
 
 import dataclasses
 import hashlib
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from enum import Enum
+from itertools import chain
 from typing import Any
 
 import msgspec
@@ -29,19 +31,20 @@ from splitbrain.grpc_demo.codec.class_discovery import (
     former_layouts,
     full_name,
     known_classes,
+    known_sentinels,
     signature,
     with_machine_classes,
 )
 from splitbrain.grpc_demo.codec.field_types import field_checks
 from splitbrain.protocols.canonical import LEAVES, describe_mutability, is_value_class
 from splitbrain.protocols.spec import spec_of
-from splitbrain.protocols.values import Log, Map, Signed, make_signed
+from splitbrain.protocols.values import FrozenDict, Log, Map, Sentinel, Signed, make_signed
 
 __all__ = ["VERSION", "Codec", "CodecError"]
 
 VERSION = 1
 _HEAD = bytes([VERSION])
-_TUPLE, _SET, _MAP, _LOG, _RANGE, _BIG = range(6)
+_TUPLE, _SET, _MAP, _LOG, _RANGE, _BIG, _FROZEN_DICT, _SENTINEL = range(8)
 _FIRST_CLASS = 16
 _pack = msgspec.msgpack.Encoder().encode
 _unpack = msgspec.msgpack.Decoder().decode
@@ -56,23 +59,32 @@ class CodecError(ValueError):
 class Codec:
     """Encodes and decodes immutable values, including instances of the given ``classes``.
 
+    Of all sentinels, it knows only the given ``sentinels``.
+
     Raises:
         CodecError: If two classes hash to the same number. Rename a field of either one.
     """
 
-    def __init__(self, classes: Iterable[type]) -> None:
+    def __init__(self, classes: Iterable[type], sentinels: Iterable[object] = ()) -> None:
+        self._sentinels: dict[str, object] = {}
+        for one in sentinels:
+            self._sentinels.setdefault(_sentinel_name(one), one)
         self._plain: dict[type, Plain] = {
             tuple: lambda v: [_TUPLE, *map(self._to_plain, v)],
             frozenset: lambda v: [_SET, *sorted(map(self._to_plain, v), key=_packed)],
             Map: self._plain_map,
             Log: lambda v: [_LOG, v.first, *map(self._to_plain, v)],
             range: lambda v: [_RANGE, v.start, v.stop, v.step],
+            FrozenDict: lambda v: [_FROZEN_DICT, *map(self._to_plain, chain(*v.items()))],
+            Sentinel: self._plain_sentinel,
         }
         self._plain.update(dict.fromkeys(LEAVES, lambda v: v))
         self._build: dict[int, Plain] = {
             _TUPLE: lambda x: tuple(map(self._from_plain, x[1:])),
             _SET: lambda x: frozenset(map(self._from_plain, x[1:])),
-            _MAP: self._build_map,
+            _MAP: lambda x: Map(self._build_items(x)),
+            _FROZEN_DICT: lambda x: FrozenDict(self._build_items(x)),
+            _SENTINEL: self._build_sentinel,
             _LOG: self._build_log,
             _RANGE: lambda x: range(*x[1:]),
             _BIG: lambda x: int(x[1], 16),
@@ -84,7 +96,8 @@ class Codec:
     @classmethod
     def for_process(cls, process: type, *more: type) -> Codec:
         """Create a codec for the value classes that ``process`` uses, plus those in ``more``."""
-        return cls(dict.fromkeys((*known_classes(process), *with_machine_classes(more))))
+        classes = dict.fromkeys((*known_classes(process), *with_machine_classes(more)))
+        return cls(classes, known_sentinels([process], classes))
 
     @classmethod
     def of(cls, *processes: Any) -> Codec:
@@ -93,7 +106,7 @@ class Codec:
         for process in processes:
             values = tuple(getattr(process, name) for name in spec_of(type(process)).params)
             found += (*known_classes(type(process)), *with_machine_classes(classes_in(values)))
-        return cls(dict.fromkeys(found))
+        return cls(dict.fromkeys(found), known_sentinels(map(type, processes), found))
 
     def _add(self, cls: type) -> None:
         number = self._number_of(signature(cls))
@@ -176,6 +189,15 @@ class Codec:
         )
         return [_MAP, *(part for pair in pairs for part in pair)]
 
+    def _plain_sentinel(self, value: object) -> list[Any]:
+        name = _sentinel_name(value)
+        if self._sentinels.get(name) is not value:
+            raise CodecError(
+                f"the sentinel {name} is not known to this process; make it a global of a module "
+                "that the protocol imports, and give no other sentinel there the same name"
+            )
+        return [_SENTINEL, name]
+
     # -- decoding --------------------------------------------------------------------------
 
     def decode(self, data: bytes) -> Any:
@@ -210,16 +232,29 @@ class Codec:
             )
         return build(x)
 
-    def _build_map(self, x: list[Any]) -> Map[Any, Any]:
+    def _build_items(self, x: list[Any]) -> Iterator[tuple[Any, Any]]:
         build = self._from_plain
         if len(x) % 2 == 0:
             raise CodecError("malformed value: an encoded Map has a key without a value")
-        return Map((build(x[i]), build(x[i + 1])) for i in range(1, len(x), 2))
+        return ((build(x[i]), build(x[i + 1])) for i in range(1, len(x), 2))
+
+    def _build_sentinel(self, x: list[Any]) -> object:
+        _, name = x
+        if name not in self._sentinels:
+            raise CodecError(
+                f"unknown sentinel {name!r:.80}; the data may come from a different version of the "
+                "protocol"
+            )
+        return self._sentinels[name]
 
     def _build_log(self, x: list[Any]) -> Log[Any]:
         if type(x[1]) is not int or x[1] < 0:
             raise CodecError(f"malformed value: a Log with invalid first index {x[1]!r:.40}")
         return Log(map(self._from_plain, x[2:]), first=x[1])
+
+
+def _sentinel_name(value: Any) -> str:
+    return f"{value.__module__}.{value.__name__}"
 
 
 def _packed(plain: Any) -> bytes:

@@ -1,17 +1,18 @@
 """Runtime type checks of decoded fields against their annotations.
 
 Handlers rely on the annotations of their messages, but network input is untrusted. Checks recurse
-into tuples, frozensets, Maps and Logs; ``Any`` and unsupported annotations accept every value.
+into tuples, frozensets, mappings and Logs; ``Any`` and unsupported annotations accept every
+value.
 """
 
 from __future__ import annotations
 
-import typing
 from collections.abc import Callable, Iterable
 from types import NoneType, UnionType
 from typing import Any, Literal, Union, get_args, get_origin
 
-from splitbrain.protocols.values import Log, Map, Signed
+from splitbrain.protocols.hints import Unavailable, type_hints
+from splitbrain.protocols.values import FrozenDict, Log, Map, Sentinel, Signed
 
 Check = Callable[[Any], bool]
 
@@ -19,8 +20,8 @@ Check = Callable[[Any], bool]
 def field_checks(cls: type, names: Iterable[str]) -> list[Check | None]:
     """Return a type-checking predicate for each named field, or None if any value is allowed."""
     try:
-        hints = typing.get_type_hints(cls)
-    except NameError, TypeError:  # an annotation that exists for type checkers only
+        hints = type_hints(cls)
+    except NameError, TypeError:  # as for a function's local class, named in quotes
         hints = {}
     checks = [_check(hints.get(name, Any)) for name in names]
     return [None if check is _anything else check for check in checks]
@@ -62,12 +63,19 @@ def _check(hint: Any) -> Check:
     if origin is Map:
         key, value = map(_check, parts)
         return lambda v: type(v) is Map and all(key(k) and value(x) for k, x in v.raw_items())
+    if origin is FrozenDict:
+        key, value = map(_check, parts)
+        return lambda v: type(v) is FrozenDict and all(key(k) and value(x) for k, x in v.items())
     return _check_class(origin)
 
 
 def _check_class(hint: Any) -> Check:
     if hint is None:
         hint = NoneType
+    if type(hint) is Sentinel:
+        return lambda v: v is hint
+    if isinstance(hint, Unavailable):
+        return _anything
     if hint in (Any, object) or not isinstance(hint, type) or getattr(hint, "_is_protocol", False):
         return _anything
     if hint is float:

@@ -20,7 +20,7 @@ from splitbrain.protocols.consensus.raft.admin import TakeSnapshot, TransferLead
 from splitbrain.protocols.consensus.raft.configuration import AddLearner, AddVoter, Remove
 from splitbrain.protocols.consensus.raft.membership import ChangeMembership
 from splitbrain.protocols.standing import computed_fields, peek
-from splitbrain.protocols.values import Log, Map
+from splitbrain.protocols.values import MAPS, Log, Sentinel
 
 Code = grpc.StatusCode
 
@@ -174,8 +174,8 @@ def _format_json(value: object) -> str | None:
     """Format a value as JSON (a log as "first..last"); return None if it is too large."""
     if isinstance(value, Log):
         return json.dumps(_format_text(value))
-    few = isinstance(value, Map | tuple | frozenset) and len(value) <= 100
-    if few or type(value) in LEAVES or isinstance(value, Enum):
+    few = isinstance(value, (*MAPS, tuple, frozenset)) and len(value) <= 100
+    if few or type(value) in LEAVES or isinstance(value, Enum | Sentinel):
         text = json.dumps(to_json_data(value))
         return text if len(text) <= 2000 else None
     return None
@@ -187,9 +187,9 @@ def _format_text(value: object) -> str | None:
         return enum_name(value).lower()
     if isinstance(value, Log):
         return f"{value.first}..{value.last_index}"
-    if isinstance(value, Map):
+    if isinstance(value, MAPS):
         return f"{len(value)} keys" if len(value) > 8 else repr(dict(value.items()))[:200]
-    if type(value) in LEAVES or isinstance(value, tuple | frozenset):
+    if type(value) in LEAVES or isinstance(value, tuple | frozenset | Sentinel):
         text = "" if value is None else str(value)
         return text if len(text) <= 200 else None
     return None

@@ -9,11 +9,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import dataclass
-from inspect import get_annotations
 from typing import Any
 
 from splitbrain._runtime.bundled_classes import is_bundled_protocol
 from splitbrain._runtime.parameters import option_annotations, written_name
+from splitbrain.protocols.hints import own_annotations
 from splitbrain.protocols.spec import _MISSING, spec_of
 from splitbrain.scenarios.process.class_loading import hints_of
 from splitbrain.scenarios.process.parameters import AUTOMATIC
@@ -63,7 +63,7 @@ def _user_classes(cls: type) -> Iterator[type]:
 def _own_options(cls: type, base: type) -> Iterator[ClassDefault]:
     own = spec_of(cls).params["options"]
     bundled = spec_of(base).params["options"]
-    declared = {name for user in _user_classes(type(own)) for name in get_annotations(user)}
+    declared = {name for user in _user_classes(type(own)) for name in own_annotations(user)}
     in_effect = option_annotations(cls, hints_of)
     for name in option_annotations(base, hints_of):
         if name not in in_effect:  # the subclass uses this name for something else

@@ -5,13 +5,13 @@ The conversions are defined in :mod:`splitbrain._runtime.parameters`, which gRPC
 
 from __future__ import annotations
 
-import inspect
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import fields, is_dataclass
 from functools import lru_cache
 from typing import Any
 
 from splitbrain._runtime.parameters import Schema, ValueParser, field_name, written_name
+from splitbrain.protocols.hints import own_annotations
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.units import parse_duration
 from splitbrain.sim.validation import (
@@ -128,7 +128,7 @@ def check_nodes(cls: type, values: Mapping[str, Any], nodes: Iterable[NodeId]) -
         )
 
 
-_own_annotations = lru_cache(maxsize=1024)(inspect.get_annotations)
+_own_annotations = lru_cache(maxsize=1024)(own_annotations)
 
 
 def _nodes_named(cls: type, values: Mapping[str, Any]) -> Iterator[tuple[Path, str]]:

@@ -13,6 +13,7 @@ from math import isfinite
 from typing import Any
 
 from splitbrain.protocols.canonical import enum_name
+from splitbrain.protocols.values import Sentinel
 from splitbrain.sim.units import format_duration
 from splitbrain.sim.validation import FieldError, Path
 
@@ -74,7 +75,7 @@ def plain_scalar(value: object) -> Any:
             names = type(value).__members__
             is_case_needed = len({name.lower() for name in names}) < len(names)
             return enum_name(value) if is_case_needed else enum_name(value).lower()
-    return value
+    return value.__name__ if isinstance(value, Sentinel) else value
 
 
 def sorted_items(items: Iterable[Any]) -> list[Any]:

@@ -6,10 +6,11 @@ import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
-from inspect import isgeneratorfunction, signature
+from inspect import isgeneratorfunction
 from pathlib import Path
 from typing import Any
 
+from splitbrain.protocols.hints import signature_of
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.measurement.metrics import METRICS
 from splitbrain.scenarios.process.class_loading import import_object
@@ -257,7 +258,7 @@ def parse_simpy_processes(value: object) -> tuple[str, ...]:
     def parse(path: object) -> str:
         if isinstance(path, str) and isgeneratorfunction(function := import_object(path)):
             with suppress(TypeError):
-                signature(function).bind("env", "cluster")  # does it take two arguments?
+                signature_of(function).bind("env", "cluster")  # does it take two arguments?
                 return path
         raise FieldError(path, "module:function for a function of (env, cluster) that yields")
 

@@ -11,7 +11,7 @@ from itertools import islice
 from typing import Any, Literal, get_args, get_origin
 
 from splitbrain._runtime.text import truncate
-from splitbrain.protocols.values import KEY, PAYLOAD, Map
+from splitbrain.protocols.values import KEY, MAPS, PAYLOAD
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.runs.family_notes import Family
@@ -122,7 +122,7 @@ def _records_in(value: object) -> Iterator[Any]:
     if is_record(type(value)):
         yield value
         value = tuple(getattr(value, name) for name in record_fields(type(value)))
-    if isinstance(value, tuple | frozenset | Map):
+    if isinstance(value, (tuple, frozenset, *MAPS)):
         for item in _items(value):
             yield from _records_in(item)
 
@@ -130,7 +130,7 @@ def _records_in(value: object) -> Iterator[Any]:
 def _items(collection: Any) -> Sequence[Any]:
     if isinstance(collection, frozenset):
         return sorted(collection, key=repr)
-    return [*collection.items()] if isinstance(collection, Map) else collection
+    return [*collection.items()] if isinstance(collection, MAPS) else collection
 
 
 def _narrowed(annotation: Any, value: Any, large: Collection[int]) -> str:
@@ -147,7 +147,7 @@ def _narrowed(annotation: Any, value: Any, large: Collection[int]) -> str:
         written.append(limit)
     elif origin in UNIONS and limited:
         return ""
-    elif origin in (tuple, frozenset, Map) or origin in UNIONS:
+    elif origin in (tuple, frozenset, *MAPS) or origin in UNIONS:
         parts = [
             next(filter(None, (_narrowed(item, one, large) for one in values)), "")
             for item, values in zip(items, _by_item(form, value), strict=True)
@@ -169,7 +169,7 @@ def _by_item(form: Any, value: Any) -> list[Sequence[Any]]:
     origin, items = get_origin(form), get_args(form)
     if origin in UNIONS:
         return [[value]] * len(items)
-    if origin is Map:
+    if origin in MAPS:
         return [[*value.keys()], [*value.values()]]
     if origin is tuple and items[-1] is not ...:
         return [[item] for item in value]
@@ -183,7 +183,7 @@ def _limit_against(value: Any, large: Collection[int], limited: Collection[str])
             return "Gt(0)"
         if value in large and "le" not in limited and "lt" not in limited:
             return f"Lt({min(large)})"
-    elif type(value) in (str, bytes, tuple, frozenset, Map):
+    elif type(value) in (str, bytes, tuple, frozenset, *MAPS):
         if len(value) == 0 and "min_length" not in limited:
             return "MinLen(1)"
         longest = LONG_TEXT // 5 if isinstance(value, str | bytes) else _USUAL_ITEMS

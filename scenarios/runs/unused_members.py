@@ -22,6 +22,7 @@ from typing import TYPE_CHECKING
 from splitbrain._runtime.error_attribution import is_user_code
 from splitbrain._runtime.introspection.none_analysis import is_bundled
 from splitbrain._stored_names import is_ours
+from splitbrain.protocols.hints import own_annotations
 from splitbrain.scenarios.process import user_methods
 from splitbrain.scenarios.process.ignore_comments import SILENCED
 from splitbrain.scenarios.process.user_methods import IdleMember
@@ -63,7 +64,7 @@ def _added_attributes(cls: type) -> tuple[IdleMember, ...]:
     """Return the attributes, parameters and fields of a class that its bundled bases lack."""
     bundled = [base for base in cls.__mro__ if is_bundled(base)]
     inherited = {name for base in bundled for name in dir(base)}
-    inherited.update(*(getattr(base, "__annotations__", ()) for base in bundled))
+    inherited.update(*(own_annotations(base) for base in bundled))
     added = []
     for owner in (base for base in cls.__mro__ if base not in bundled):
         source = _source_of(owner.__module__)

@@ -15,7 +15,7 @@ from splitbrain.protocols.clients.messages import Request
 from splitbrain.protocols.contract import field_of, has_role, is_name_free
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.standing import peek, role_of
-from splitbrain.protocols.values import Log, Map
+from splitbrain.protocols.values import MAPS, Log
 from splitbrain.scenarios.runs.acknowledgements import Acknowledgements
 from splitbrain.scenarios.runs.broken_rules import broken_rule_fields
 from splitbrain.scenarios.runs.result import RunResult
@@ -91,7 +91,7 @@ def _is_log_of_requests(servers: list[Any], name: str) -> bool:
 
 
 def _has_chosen(server: Any) -> bool:
-    return isinstance(field_of(server, "chosen"), Log | Map | tuple)
+    return isinstance(field_of(server, "chosen"), (Log, tuple, *MAPS))
 
 
 def _servers(run: RunResult) -> list[Any]:
@@ -179,7 +179,7 @@ def _growing_field(run: RunResult, server: Any) -> str | None:
     least = max(writes, len(run.cluster.nodes) + 1)  # which excludes a table by node or client
     for name in spec_of(type(server)).fields:
         value = getattr(server, name)
-        is_by_slot = isinstance(value, Map) and all(type(key) is int for key in value)
+        is_by_slot = isinstance(value, MAPS) and all(type(key) is int for key in value)
         is_sequence = is_by_slot or isinstance(value, tuple)
         if isinstance(value, Log) or (is_sequence and len(value) >= least):
             return name

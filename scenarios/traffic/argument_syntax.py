@@ -24,7 +24,7 @@ from typing import Any, Literal, get_args, get_origin
 
 from splitbrain._runtime.parameters import ValueSyntax
 from splitbrain.protocols.canonical import is_value_class
-from splitbrain.protocols.values import Map
+from splitbrain.protocols.values import MAPS, Map, Sentinel
 from splitbrain.scenarios.process.parameter_types import ScenarioParser, read_named
 from splitbrain.scenarios.traffic.argument_types import (
     UNIONS,
@@ -86,7 +86,7 @@ def has_text_keys(key_type: Any) -> bool:
 def _rank_in_union(member: Any) -> int:
     """Put last the types that also fit others' values: any key is a string, and a string bytes."""
     form = resolve(member)[0]
-    if get_origin(form) is Map:
+    if get_origin(form) in MAPS:
         return 2 if has_text_keys(get_args(form)[0]) else 1
     return {Any: 3, bytes: 4}.get(form, 0)
 
@@ -104,8 +104,8 @@ class _ArgumentParser(ScenarioParser):
             return self._member(items, duration, value)
         if origin is Literal:
             return self._option(items, value)
-        if origin is Map:
-            return self._keyed(items, duration, value)
+        if origin in MAPS:
+            return origin(self._keyed(items, duration, value))
         if form is bytes:
             return self._bytes(value)
         if cls := record_class(form):
@@ -127,6 +127,9 @@ class _ArgumentParser(ScenarioParser):
 
     def _option(self, options: tuple[Any, ...], value: object) -> Any:
         if value not in options:
+            for option in options:
+                if type(option) is Sentinel and value == option.__name__:
+                    return option
             for option in (one for one in options if isinstance(one, Enum | bytes)):
                 with suppress(FieldError):
                     if self._read(type(option), False, value) == option:

@@ -8,14 +8,15 @@ from __future__ import annotations
 
 import operator
 from collections import abc
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from contextlib import suppress
 from functools import reduce
 from types import GenericAlias, UnionType
 from typing import Annotated, Any, Literal, TypeVar, Union, get_args, get_origin
 
 from splitbrain.protocols.canonical import is_value_class
-from splitbrain.protocols.values import KEY, PAYLOAD, Map
+from splitbrain.protocols.hints import allowed_types, expanded, substitute, type_arguments
+from splitbrain.protocols.values import KEY, MAPS, PAYLOAD, FrozenDict, Map, Sentinel
 from splitbrain.scenarios.traffic.node_annotations import Node, hints_with_nodes
 
 UNIONS = (Union, UnionType)
@@ -42,10 +43,12 @@ def resolve(annotation: Any) -> tuple[Any, tuple[object, ...]]:
     if origin is Annotated:
         form, metadata = resolve(items[0])
         return form, (*metadata, *items[1:])
-    if aliased := getattr(origin, "__supertype__", getattr(origin, "__value__", None)):
-        return resolve(_substitute(aliased, _bindings(annotation)))
+    if (meant := expanded(annotation)) is not None:
+        return resolve(meant)
+    if type(annotation) is Sentinel:
+        return Literal[annotation], ()
     if isinstance(annotation, TypeVar):
-        return resolve(reduce(operator.or_, origin.__constraints__ or [origin.__bound__ or Any]))
+        return resolve(reduce(operator.or_, allowed_types(annotation)))
     if annotation in (object, abc.Hashable):
         return Any, ()
     if origin in _SEQUENCES or (origin is tuple and not items):
@@ -54,6 +57,8 @@ def resolve(annotation: Any) -> tuple[Any, tuple[object, ...]]:
         return GenericAlias(frozenset, items or (Any,)), ()
     if origin in (dict, Map, abc.Mapping):
         return GenericAlias(Map, items or (Any, Any)), ()
+    if origin is FrozenDict:
+        return GenericAlias(FrozenDict, items or (Any, Any)), ()
     return annotation, ()
 
 
@@ -71,23 +76,10 @@ def field_types(form: Any) -> dict[str, Any]:
         for parent in filter(record_class, vars(base).get("__orig_bases__", ())):
             inherited = hints_with_nodes(get_origin(parent) or parent)
             hints = hints | {
-                name: _substitute(hints[name], _bindings(parent)) for name in inherited
+                name: substitute(hints[name], type_arguments(parent)) for name in inherited
             }
-    bindings = _bindings(form)
-    return {name: _substitute(hint, bindings) for name, hint in hints.items()}
-
-
-def _bindings(generic: Any) -> dict[Any, Any]:
-    variables = getattr(get_origin(generic), "__parameters__", ())
-    return dict(zip(variables, get_args(generic), strict=False))
-
-
-def _substitute(hint: Any, bindings: Mapping[Any, Any]) -> Any:
-    if isinstance(hint, TypeVar):
-        return bindings.get(hint, hint)
-    if variables := get_origin(hint) and getattr(hint, "__parameters__", ()):
-        return hint[tuple(bindings.get(one, one) for one in variables)]
-    return hint
+    arguments = type_arguments(form)
+    return {name: substitute(hint, arguments) for name, hint in hints.items()}
 
 
 def limits_in(metadata: tuple[object, ...]) -> list[tuple[str, Any]]:
@@ -121,7 +113,7 @@ def is_legal(annotation: Any, value: Any) -> bool:
         return len(value) == len(items) and all(map(is_legal, items, value, strict=False))
     if origin in (tuple, frozenset):
         return all(is_legal(items[0], item) for item in value)
-    if isinstance(value, Map):
+    if isinstance(value, MAPS):
         return all(is_legal(GenericAlias(tuple, items), pair) for pair in value.items())
     return True
 
@@ -133,9 +125,8 @@ def is_open(annotation: Any) -> bool:
         return any(map(is_open, get_args(form)))
     if get_origin(form) in (tuple, frozenset):
         return any(resolve(item)[0] is not Node for item in get_args(form) if item is not ...)
-    return (
-        form in (str, bytes, int, float, Any) or get_origin(form) is Map or bool(record_class(form))
-    )
+    is_scalar = form in (str, bytes, int, float, Any)
+    return is_scalar or get_origin(form) in MAPS or bool(record_class(form))
 
 
 def is_declared(annotation: Any) -> bool:

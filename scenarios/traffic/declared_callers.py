@@ -20,6 +20,7 @@ from typing import Any
 
 from splitbrain._runtime.introspection.none_analysis import can_fail
 from splitbrain.protocols.contract import declaration_of
+from splitbrain.protocols.hints import own_annotations, signature_of
 from splitbrain.protocols.values import MS
 from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.traffic.argument_syntax import record_fields
@@ -69,7 +70,7 @@ def draw_pace(cls: type, rng: Random, scale_us: int) -> dict[str, Any]:
 def _record_class(caller: Callable[..., Any]) -> type:
     annotations = _annotations(caller)
     fields = []
-    for name, parameter in inspect.signature(caller).parameters.items():
+    for name, parameter in signature_of(caller).parameters.items():
         if name == "draw":  # the record has the seed of that function
             fields.append((name, int, field(default=0)))
         elif parameter.default is parameter.empty:
@@ -90,4 +91,4 @@ def _annotations(caller: Callable[..., Any]) -> dict[str, Any]:
             parameters = ast.walk(ast.parse(dedent(inspect.getsource(caller))).body[0].args)  # type: ignore[attr-defined]
             annotated = (one for one in parameters if isinstance(one, ast.arg))
             return {one.arg: ast.unparse(one.annotation) for one in annotated if one.annotation}
-    return inspect.get_annotations(caller)
+    return own_annotations(caller)

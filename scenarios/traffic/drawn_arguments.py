@@ -24,7 +24,7 @@ from typing import Any, Literal, NamedTuple, get_args, get_origin
 from splitbrain._runtime.parameters import written_name
 from splitbrain.protocols.api import Delay
 from splitbrain.protocols.canonical import encode, enum_name
-from splitbrain.protocols.values import KEY, PAYLOAD, Map, NodeId
+from splitbrain.protocols.values import KEY, MAPS, PAYLOAD, NodeId
 from splitbrain.scenarios.process.plain_data import plain_scalar
 from splitbrain.scenarios.traffic.argument_syntax import (
     CLASS_KEY,
@@ -184,11 +184,11 @@ class ArgumentSampler:
             if field.is_time and items == (int, int):  # a range
                 values.sort(key=lambda end: parse_argument(field.name, int, end))
             return values
-        if origin in (tuple, frozenset, Map):
+        if origin in (tuple, frozenset, *MAPS):
             if self._is_unusual() and field.depth == 0:
                 is_empty = self.rng.random() < 0.7 and self._take((), field)
                 count = 0 if is_empty else LONG_COLLECTION
-            if origin is Map:
+            if origin in MAPS:
                 return self._mapping(items, field.clamp_length(count), inner)
             values = [self._value(items[0], inner) for _ in range(field.clamp_length(count))]
             # A list of nodes or keys usually stands for a set of them.

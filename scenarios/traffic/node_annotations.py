@@ -8,6 +8,7 @@ evaluate the annotation again with `Node` in the place of `NodeId`.
 from __future__ import annotations
 
 import ast
+import builtins
 import inspect
 import re
 import sys
@@ -16,8 +17,10 @@ from functools import cache
 from importlib.util import resolve_name
 from textwrap import dedent
 from types import ModuleType, SimpleNamespace
-from typing import Any, NewType, get_type_hints
+from typing import Any, NewType
 
+from splitbrain.protocols.deferred_names import checker_statements, global_value, statements_of
+from splitbrain.protocols.hints import own_annotations, type_hints
 from splitbrain.scenarios.process.class_loading import hints_of
 
 _NAME = re.compile(r"\bLiteral\[.*?\]|[\w.]+")  # the strings of a literal are no names
@@ -35,7 +38,7 @@ class Node(str):
 def hints_with_nodes(cls: type) -> dict[str, Any]:
     """Return a class's type hints, with `Node` in the place of `NodeId`, and with `Annotated`."""
     hints_of(cls)  # explains an annotation that cannot be evaluated
-    hints = get_type_hints(cls, include_extras=True)
+    hints = type_hints(cls, include_extras=True)
     for base in reversed(cls.__mro__[:-1]):
         module = sys.modules.get(base.__module__)
         for name, written in _written_annotations(base).items():
@@ -55,10 +58,11 @@ def _evaluate(written: str, module: ModuleType, depth: int) -> Any:
         marked[placeholder] = found
         return placeholder
 
-    holder = SimpleNamespace(__annotations__={"value": _NAME.sub(mark, written)})
+    annotations = {"value": _NAME.sub(mark, written)}
+    holder = SimpleNamespace(__annotations__=annotations, __module__=module.__name__)
     if marked:
         with suppress(NameError, TypeError, SyntaxError):  # it uses a local variable, or is no type
-            return get_type_hints(holder, {**vars(module), **marked}, include_extras=True)["value"]
+            return type_hints(holder, marked, include_extras=True)["value"]
     return None
 
 
@@ -72,9 +76,10 @@ def _resolve(dotted: str, module: ModuleType, depth: int) -> Any:
         owner = getattr(owner, part, None)
     if not isinstance(owner, ModuleType) or depth > _MAX_ALIASES:
         return None
-    value = vars(owner).get(name)
+    value = global_value(vars(owner), name)  # None for a name under TYPE_CHECKING, too
     is_class = isinstance(value, type) and value is not str
-    if value is None or is_class or owner.__name__ in ("typing", "collections.abc"):
+    is_builtin = value is None and hasattr(builtins, name)
+    if is_class or is_builtin or owner.__name__ in ("typing", "collections.abc"):
         return None
     for statement in reversed(_statements(owner)):
         if isinstance(statement, ast.ImportFrom):
@@ -99,17 +104,15 @@ def _assigned(statement: ast.stmt, name: str) -> ast.expr | None:
 
 
 def _statements(module: ModuleType) -> list[ast.stmt]:
-    try:
-        return ast.parse(inspect.getsource(module)).body
-    except _NO_SOURCE:
-        return []
+    statements = statements_of(module) or []
+    return [one for statement in statements for one in checker_statements(statement) or [statement]]
 
 
 def _written_annotations(cls: type) -> dict[str, str]:
     try:
         (definition,) = ast.parse(dedent(inspect.getsource(cls))).body
     except _NO_SOURCE:
-        return {name: str(one) for name, one in inspect.get_annotations(cls).items()}
+        return {name: str(one) for name, one in own_annotations(cls).items()}
     return {
         ast.unparse(line.target): ast.unparse(line.annotation)
         for line in ast.iter_child_nodes(definition)

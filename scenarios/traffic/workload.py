@@ -7,7 +7,7 @@ from functools import partial
 from typing import Any
 
 from splitbrain.protocols.spec import spec_of
-from splitbrain.protocols.values import Map, NodeId
+from splitbrain.protocols.values import MAPS, NodeId
 from splitbrain.scenarios.process.node_kinds import Kinds
 from splitbrain.scenarios.process.parameter_types import check_nodes, read_named
 from splitbrain.scenarios.traffic.argument_syntax import is_record, parse_fields, record_fields
@@ -358,7 +358,7 @@ def substitute_index(value: Any, number: int) -> Any:
         return type(value)(**substitute_index(parts, number))
     if type(value) in (list, tuple):
         return type(value)(substitute_index(item, number) for item in value)
-    if isinstance(value, (dict, Map)):
+    if isinstance(value, (dict, *MAPS)):
         items = dict(substitute_index(pair, number) for pair in value.items())
-        return Map(items) if isinstance(value, Map) else items
+        return type(value)(items) if isinstance(value, MAPS) else items
     return value

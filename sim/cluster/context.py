@@ -13,7 +13,12 @@ from typing import TypeVar
 
 from splitbrain.protocols.api import Context, Delay, ProtocolError
 from splitbrain.protocols.client import Outcome
-from splitbrain.protocols.step import check_delay, require_outcome_type, validate_message
+from splitbrain.protocols.step import (
+    check_delay,
+    require_outcome_type,
+    validate_message,
+    validate_value,
+)
 from splitbrain.protocols.values import NodeId, Signed, make_signed
 from splitbrain.sim.cluster.network_rules import Envelope
 from splitbrain.sim.cluster.node import Node
@@ -138,4 +143,5 @@ class DirectContext(SimContext):
         self.node.cancel_timer(timer)
 
     def observe(self, observation: object, /) -> None:
+        validate_value(observation)
         self.node.cluster.notify_observers(self.node.id, observation)

@@ -8,6 +8,7 @@ from types import MethodType
 from typing import Any, NoReturn
 
 from splitbrain.protocols.canonical import (
+    DEEP_CHECKS,
     LEAVES,
     MUTABILITY_CHECKS,
     describe_mutability,
@@ -16,6 +17,8 @@ from splitbrain.protocols.canonical import (
 from splitbrain.protocols.spec import ProtocolError, Spec, spec_of
 from splitbrain.protocols.step import (
     check_new_values_immutable,
+    field_names,
+    flatten_snapshot,
     snapshot,
 )
 
@@ -110,6 +113,14 @@ def compile_immutability_check(spec: Spec) -> Callable[[Any], object]:
     source = f"lambda p: None if {' and '.join(tests) or True} else check_each(p)"
     check: Callable[[Any], object] = eval(source, scope)
     return check
+
+
+def check_whole_fields(process: Any) -> None:
+    """Raise ProtocolError if any part of a field, even inside a Map or a Log, is not allowed."""
+    values = flatten_snapshot(process, snapshot(process))
+    for name, value in zip(field_names(process), values, strict=True):
+        if type(value) not in LEAVES and (problem := DEEP_CHECKS[type(value)](value)):
+            raise ProtocolError.for_field(type(process), name, f" = {value!r}: {problem}")
 
 
 def _check_fields_immutable(process: Any) -> None:

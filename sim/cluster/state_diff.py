@@ -1,14 +1,14 @@
 """Structural diffs between values, stored as the ``delta`` of a trace event.
 
-A delta holds the changed keys of a Map, the new entries of a Log or the changed fields of a value
-class; any other value is stored in full. The cost is roughly proportional to the size of the
-change. Invariant: ``apply_delta(plain(old), delta(old, new)) == plain(new)``.
+A delta holds the changed keys of a mapping, the new entries of a Log or the changed fields of a
+value class; any other value is stored in full. The cost is roughly proportional to the size of
+the change. Invariant: ``apply_delta(plain(old), delta(old, new)) == plain(new)``.
 """
 
 from __future__ import annotations
 
 import dataclasses
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
 from msgspec import UNSET
@@ -20,7 +20,7 @@ from splitbrain.protocols.canonical import (
     to_json_key,
     to_json_list,
 )
-from splitbrain.protocols.values import Log, Map
+from splitbrain.protocols.values import FrozenDict, Log, Map, in_order
 from splitbrain.sim.trace.replay import apply_delta_in_place, copy_value, sort_patched_maps
 
 
@@ -85,10 +85,23 @@ def _diff_maps(old: Map[Any, Any], new: Map[Any, Any]) -> Any:
         return UNSET
     if len(keys) == 1 and altered:  # the usual case, with nothing to sort
         return {"~set": {to_json_key(key): altered[key]}}
-    parts: dict[str, Any] = {"~set": {to_json_key(key): altered[key] for key in sorted(altered)}}
+    parts: dict[str, Any] = {
+        "~set": {to_json_key(key): altered[key] for key in _sorted_keys(altered)}
+    }
     if gone:
-        parts["~del"] = [to_json_key(key) for key in sorted(gone)]
+        parts["~del"] = [to_json_key(key) for key in _sorted_keys(gone)]
     return parts
+
+
+def _sorted_keys(keys: Iterable[Any]) -> Iterable[Any]:
+    try:
+        return sorted(keys)  # `in_order` would change the digests of traces with sets as keys
+    except TypeError:
+        return in_order(keys)
+
+
+def _diff_frozendicts(old: Mapping[Any, Any], new: Mapping[Any, Any]) -> Any:
+    return _diff_maps(Map(old), Map(new))
 
 
 def _diff_logs(old: Log[Any], new: Log[Any]) -> Any:
@@ -135,7 +148,9 @@ def _diff_function_for(cls: Any) -> Callable[[Any, Any], Any]:
 
 
 _NOTHING = object()  # the value of a key that a map lacks
-DIFFERS = PerType(_diff_function_for, {Map: _diff_maps, Log: _diff_logs})
+DIFFERS = PerType(
+    _diff_function_for, {Map: _diff_maps, FrozenDict: _diff_frozendicts, Log: _diff_logs}
+)
 """`delta_if_changed` for two distinct objects of the same type, by type."""
 
 

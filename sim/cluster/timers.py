@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from splitbrain.protocols.step import validate_value
 from splitbrain.sim.cluster.node_state import NodeState, TimerState
 from splitbrain.sim.cluster.step import FIRING, on_timer_due
 
@@ -37,6 +38,7 @@ def set_timer(node: NodeState, value: object, after_us: int) -> None:
         timer.due = _CANCELLED
         timer = None
     if timer is None:
+        validate_value(value)
         timer = node.timers[value] = Timer(node, value)
     timer.cause = node.step_cause
     engine.schedule_alarm(timer, after_us)

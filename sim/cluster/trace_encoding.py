@@ -14,7 +14,7 @@ from typing import Any
 from msgspec import defstruct
 
 from splitbrain.protocols.canonical import JSON_SCALARS, is_value_class, to_json_data
-from splitbrain.protocols.step import validate_message
+from splitbrain.protocols.step import validate_message, validate_value
 
 
 class ConverterCache(dict[type, Callable[[Any], Any]]):
@@ -81,5 +81,5 @@ def _primitive_test_code(field: str) -> str:
 
 MESSAGE_CONVERTERS = ConverterCache(validate_message)
 """Per-type functions that validate a message and convert it to the trace format."""
-VALUE_CONVERTERS = ConverterCache(lambda value: value)
-"""Per-type functions that convert a value to the trace format without validating it."""
+VALUE_CONVERTERS = ConverterCache(validate_value)
+"""Per-type functions that do the same for any other value."""

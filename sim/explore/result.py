@@ -11,7 +11,7 @@ from splitbrain._runtime.text import truncate
 from splitbrain._user_warnings import warn_user
 from splitbrain.protocols.canonical import encode, enum_name, to_json_data
 from splitbrain.protocols.step import CancelTimer, Fire, Invoke, Observe, Reply, Send, SetTimer
-from splitbrain.protocols.values import Log, Map, NodeId
+from splitbrain.protocols.values import MAPS, Log, NodeId
 from splitbrain.sim.check.evidence import CHECKS_HOLD, Evidence, combine_results
 from splitbrain.sim.check.result import Obligation, Result
 from splitbrain.sim.explore.hashing import collision_odds
@@ -301,7 +301,7 @@ def format_value(value: Any) -> str:
         return f"({inside},)" if len(value) == 1 else f"({inside})"
     if isinstance(value, frozenset):
         return "{" + ", ".join(map(format_value, sorted(value, key=encode))) + "}"
-    if isinstance(value, Map):
+    if isinstance(value, MAPS):
         entries = (f"{format_value(key)}: {format_value(item)}" for key, item in value.items())
         return "{" + ", ".join(entries) + "}"
     if isinstance(value, Log):

@@ -21,7 +21,7 @@ from typing import Any
 
 from splitbrain.protocols.canonical import encode
 from splitbrain.protocols.spec import spec_of
-from splitbrain.protocols.values import Log, Map, NodeId
+from splitbrain.protocols.values import MAPS, Log, Map, NodeId
 from splitbrain.sim.explore.fault_state import Environment
 from splitbrain.sim.explore.hashing import MASK, hash_to_int128
 from splitbrain.sim.explore.state_space import EncodedState, StateSpace
@@ -47,11 +47,10 @@ def rename_nodes(value: Any, names: Renaming) -> Any:
         return tuple(rename_nodes(item, names) for item in value)
     if cls is frozenset:
         return frozenset(rename_nodes(item, names) for item in value)
-    if cls is Map:
-        pairs = [
-            (rename_nodes(key, names), rename_nodes(item, names)) for key, item in value.raw_items()
-        ]
-        result = Map(dict(pairs))
+    if cls in MAPS:
+        items = value.raw_items() if cls is Map else value.items()
+        pairs = [(rename_nodes(key, names), rename_nodes(item, names)) for key, item in items]
+        result = cls(dict(pairs))
         # If several nodes map to one name, keep all their entries as a multiset.
         return result if len(result) == len(pairs) else tuple(sorted(pairs, key=encode))
     if cls is Log:

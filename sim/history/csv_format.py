@@ -17,7 +17,7 @@ from dataclasses import replace
 from typing import Any
 
 from splitbrain._runtime import shell
-from splitbrain.protocols.values import Map
+from splitbrain.protocols.values import MAPS
 from splitbrain.sim.history.edn import OpaqueValue, parse_top_level_forms
 from splitbrain.sim.history.errors import HistoryError
 from splitbrain.sim.history.event_pairing import AMBIGUITIES, event_from_map, history_from_events
@@ -86,7 +86,7 @@ def _format_edn(value: Any) -> str:
         return f"[{' '.join(map(_format_edn, value))}]"
     if isinstance(value, frozenset):
         return f"#{{{' '.join(sorted(map(_format_edn, value)))}}}"
-    if isinstance(value, Map):
+    if isinstance(value, MAPS):
         entries = (f"{_format_edn(key)} {_format_edn(value[key])}" for key in value)
         return "{" + " ".join(entries) + "}"
     return json.dumps(value, ensure_ascii=False) if isinstance(value, str) else str(value)

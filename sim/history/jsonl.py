@@ -30,7 +30,7 @@ from typing import Any, cast
 
 import msgspec
 
-from splitbrain.protocols.values import Log, Map
+from splitbrain.protocols.values import MAPS, Log, Map
 from splitbrain.sim.history.edn import MAX_DEPTH
 from splitbrain.sim.history.errors import HistoryError, short_repr
 from splitbrain.sim.history.event_pairing import (
@@ -112,7 +112,7 @@ def _to_json(value: Any, field: str) -> Any:
         return value
     if isinstance(value, tuple | Log):
         return [_to_json(item, field) for item in value]
-    if isinstance(value, Map) and all(isinstance(key, str) for key in value):
+    if isinstance(value, MAPS) and all(isinstance(key, str) for key in value):
         return {key: _to_json(item, field) for key, item in value.items()}
     allowed = "None, bool, int, finite float, str, tuples and Maps of str of these"
     raise HistoryError(f"cannot write {short_repr(value)}", allowed, field=field)

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from fractions import Fraction
 from typing import Any, Literal, get_args
 
-from splitbrain.protocols.values import Map
+from splitbrain.protocols.values import MAPS, Map
 from splitbrain.sim.history.errors import HistoryError, short_repr
 
 Kind = Literal["ok", "fail", "info"]
@@ -59,7 +59,7 @@ def stable_repr(value: Any) -> str:
     if type(value) is tuple:
         inside = ", ".join(map(stable_repr, value))
         return f"({inside},)" if len(value) == 1 else f"({inside})"
-    if isinstance(value, Map):
+    if isinstance(value, MAPS):
         return (
             "{" + ", ".join(f"{stable_repr(key)}: {stable_repr(value[key])}" for key in value) + "}"
         )

@@ -187,7 +187,7 @@ BREACHES: list[tuple[str, Callable[[Any, Context], None], str]] = [
     (
         "unhashable message",
         lambda self, ctx: ctx.send("n2", Ping(1, [])),
-        "unhashable type: 'list'",
+        "cannot be sent: a list is mutable",
     ),
     (
         "message without @message",

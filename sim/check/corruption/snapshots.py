@@ -14,7 +14,7 @@ from types import FrameType, FunctionType, MethodType, ModuleType, SimpleNamespa
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.protocols.spec import spec_of
-from splitbrain.protocols.values import Log, Map, NodeId
+from splitbrain.protocols.values import Log, Map, NodeId, Sentinel
 from splitbrain.sim.check.step_watchers import add_after_step_callback
 from splitbrain.sim.check.vocabulary import Vocabulary
 from splitbrain.sim.programs.host.inspection.app_snapshots import Variables
@@ -167,7 +167,7 @@ def _copy_process(process: Any, vocabulary: Vocabulary) -> Any:
 
 def _copy_mutable(value: Any, vocabulary: Vocabulary, depth: int) -> Any:
     """Copy what the invariant may read of a program's objects."""
-    if not depth or value is None or isinstance(value, (*SCALARS, frozenset, Map, Log)):
+    if not depth or value is None or isinstance(value, (*SCALARS, frozenset, Map, Log, Sentinel)):
         return value
 
     def copy_part(part: object) -> Any:

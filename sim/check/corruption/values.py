@@ -17,7 +17,7 @@ from enum import Enum
 from random import Random
 from typing import Any
 
-from splitbrain.protocols.values import Log, Map, NodeId
+from splitbrain.protocols.values import MAPS, Log, NodeId
 from splitbrain.sim.check.corruption.snapshots import SCALARS, replaced, state_attributes
 from splitbrain.sim.check.vocabulary import Vocabulary
 
@@ -79,7 +79,7 @@ class ValueCorrupter:
         if type(value) is str and value in self._node_ids and self._has_chance(0.5):
             return self._rng.choice(self._node_ids)
         same_type_donors = [donor for donor in donors if type(donor) is type(value)]
-        if isinstance(value, dict | Map):
+        if isinstance(value, (dict, *MAPS)):
             return self._corrupt_mapping(value, same_type_donors)
         if _is_record(value, same_type_donors):
             return self._corrupt_record(value, same_type_donors)
@@ -100,8 +100,8 @@ class ValueCorrupter:
         donor_items = next((list(donor.items()) for donor in donors if donor), [])
         unseen_item = (_Unseen(), _Unseen())  # a key and its value
         items = self._corrupt_items(list(value.items()), donor_items, unseen_item)
-        if isinstance(value, Map):
-            return Map(items)
+        if isinstance(value, MAPS):
+            return type(value)(items)
         new = copy(value)  # keeps the factory of a defaultdict
         new.clear()
         for key, item in items:

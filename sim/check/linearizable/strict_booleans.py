@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from splitbrain.protocols.values import Map
+from splitbrain.protocols.values import FrozenDict, Map
 from splitbrain.sim.check.linearizable.persistent_collections import Items, Table, Text
 from splitbrain.sim.history.operations import MixedKeyMap
 
@@ -58,4 +58,6 @@ def _transform_elements(value: Any, change: Any) -> Any:
         return kind(map(change, value))
     if kind is Map or kind is MixedKeyMap:
         return MixedKeyMap({change(key): change(item) for key, item in value.raw_items()})
+    if kind is FrozenDict:
+        return kind({change(key): change(item) for key, item in value.items()})
     return value

@@ -14,8 +14,9 @@ from enum import Enum, EnumType
 from inspect import getclosurevars
 from itertools import chain
 from types import FunctionType, NoneType, UnionType
-from typing import Any, Literal, NamedTuple, Union, get_args, get_origin, get_type_hints
+from typing import Any, Literal, NamedTuple, Union, get_args, get_origin
 
+from splitbrain.protocols.hints import type_hints
 from splitbrain.protocols.values import Log, Map
 from splitbrain.sim.check.probes.equality import UNKNOWN, cannot_equal
 from splitbrain.sim.check.probes.local_names import LocalNames
@@ -292,6 +293,6 @@ def _without_item_types_if_mutable(declared: Type) -> Type:
 
 def _hints(cls: type) -> dict[str, Any]:
     try:
-        return get_type_hints(cls)
+        return type_hints(cls)
     except Exception:  # annotations are the user's code, and may refer to undefined names
         return {}

@@ -20,7 +20,7 @@ from typing import Any, NamedTuple
 
 from splitbrain.protocols.contract import declaration_of
 from splitbrain.protocols.spec import spec_of
-from splitbrain.protocols.values import Log, Map
+from splitbrain.protocols.values import FrozenDict, Log, Map
 from splitbrain.sim.check.replicated_log.inference import field_for_role, find_offset_field
 from splitbrain.sim.check.replicated_log.machines import is_comparable
 from splitbrain.sim.check.replicated_log.state import ATTRIBUTES, State
@@ -277,6 +277,8 @@ def _convert_match_indexes(value: Any) -> Any:
         return Map()
     if isinstance(value, tuple):
         value = Map({f"server {number}": index for number, index in enumerate(value, 1)})
+    elif isinstance(value, FrozenDict):
+        value = Map(value)
     if not isinstance(value, Map) or any(type(index) is not int for _, index in value.raw_items()):
         raise UnreadableStateError("match_index", value)
     return value

@@ -19,7 +19,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain.protocols.contract import field_of, has_role
-from splitbrain.protocols.values import Log, Map
+from splitbrain.protocols.values import MAPS, Log, Map
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.replicated_log.machines import (
     EQUAL_STATES,
@@ -41,7 +41,7 @@ if TYPE_CHECKING:
     from splitbrain.sim.cluster.node import Node
 
 FIELDS = ("chosen", "last_applied", "machine", "sessions")
-_LOG_TYPES = (Log, tuple, Map)
+_LOG_TYPES = (Log, tuple, *MAPS)
 _CHOSEN = Obligation(
     "choice",
     "chosen slots",
@@ -219,7 +219,7 @@ def count_chosen_slots(log: Any) -> int:
     """Return how many slots a value of ``chosen`` has decided, including compacted ones."""
     if isinstance(log, Log):
         return log.last_index
-    values = log.values() if isinstance(log, Map) else log
+    values = log.values() if isinstance(log, MAPS) else log
     return sum(value is not None for value in values)
 
 
@@ -230,8 +230,8 @@ def _lost_and_learned_slots(old: Any, new: Any) -> tuple[int | None, Iterable[tu
         kept = new.shared_prefix(old)
         first_lost = kept + 1 if kept < old.last_index else None
         return first_lost, enumerate(new[kept + 1 :], start=kept + 1)
-    if isinstance(new, Map):
-        changed = new.changed_since(old) if isinstance(old, Map) else None
+    if isinstance(new, MAPS):
+        changed = new.changed_since(old) if isinstance(new, Map) and isinstance(old, Map) else None
         slots = new if changed is None else sorted(changed, key=str)
         pairs = [(slot, new.get(slot)) for slot in slots]
     else:

@@ -9,7 +9,7 @@ from itertools import accumulate
 from math import isfinite
 from typing import Any
 
-from splitbrain.protocols.values import Map
+from splitbrain.protocols.values import MAPS, Map
 from splitbrain.sim.check.linearizable import ModelError
 from splitbrain.sim.check.result import Obligation
 from splitbrain.sim.check.workloads.reporting import (
@@ -53,7 +53,7 @@ def check_counter(operations: Sequence[Operation], initial: int) -> Finding | st
     rose, fell = _prefix_sums_by_sign(acknowledged)
     reads = [o for o in operations if o.op == "read" and o.kind == "ok"]
     for read in reads:
-        if isinstance(read.result, tuple | frozenset | Map):
+        if isinstance(read.result, (tuple, frozenset, *MAPS)):
             raise invalid_operation_error(read, "read to return a number")
         n_acknowledged = bisect_left(ends, read.start)
         n_invoked = bisect_right(starts, end_time_or_start(read))

@@ -16,7 +16,7 @@ from collections.abc import Awaitable, Callable, Iterable
 from collections.abc import Set as AbstractSet
 from contextlib import suppress
 from importlib import import_module
-from inspect import isawaitable, iscoroutinefunction, signature
+from inspect import Signature, isawaitable, iscoroutinefunction, signature
 from types import ModuleType
 from typing import Any
 
@@ -29,6 +29,15 @@ OK_SET = "set"
 Reply = tuple[Any, ...]
 """The kind and value of an outcome and any exception's message, or ``("bug", message)``."""
 _RUNTIME_ERRORS = (OSError, EOFError, RuntimeError)  # the built-in ones that a fault may cause
+
+
+def _signature(function: Callable[..., Any]) -> Signature:
+    try:
+        return signature(function)
+    except NameError:  # an annotation for type checkers, which only Python 3.14 and later defer
+        from annotationlib import Format
+
+        return signature(function, annotation_format=Format.FORWARDREF)
 
 
 class _Misuse(Exception):
@@ -56,7 +65,7 @@ class _Script:
         selects. Any other gets all nodes of its kind.
         """
         arguments: dict[str, Any] = {}
-        for name, one in signature(self.function("connect")).parameters.items():
+        for name, one in _signature(self.function("connect")).parameters.items():
             if nodes := kinds.get(name):
                 is_single = one.annotation in (one.empty, str, "str")
                 arguments[name] = nodes[choice % len(nodes)] if is_single else tuple(nodes)

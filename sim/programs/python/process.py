@@ -22,6 +22,7 @@ from splitbrain.protocols.api import (
     process,
 )
 from splitbrain.protocols.client import fail
+from splitbrain.protocols.hints import signature_of
 from splitbrain.protocols.spec import spec_of
 from splitbrain.sim.programs.host.host import Host
 from splitbrain.sim.programs.host.kernel import Continue
@@ -229,7 +230,7 @@ def make_process_class(function: Callable[..., Any]) -> type:
     Raises:
         TypeError: If an argument cannot be a parameter.
     """
-    arguments = dict(inspect.signature(function).parameters)
+    arguments = dict(signature_of(function).parameters)
     for name, one in arguments.items():
         if one.kind not in (one.POSITIONAL_OR_KEYWORD, one.KEYWORD_ONLY):
             raise TypeError(f"{function.__name__}({one}): expected arguments that have keywords")

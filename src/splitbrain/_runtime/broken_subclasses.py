@@ -15,12 +15,12 @@ import traceback
 from collections.abc import Iterator, Mapping
 from dataclasses import is_dataclass
 from enum import EnumType
-from inspect import get_annotations
 from types import NoneType, UnionType
-from typing import Any, NamedTuple, Union, get_args, get_origin, get_type_hints
+from typing import Any, NamedTuple, Union, get_args, get_origin
 
 from splitbrain._runtime.bundled_classes import bundled_base
 from splitbrain._runtime.error_attribution import definition, find_assignment, is_user_code
+from splitbrain.protocols.hints import own_annotations, type_hints
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import Log, Map
 
@@ -85,10 +85,7 @@ def has_suspect(error: BaseException) -> bool:
 
 def _find_misfits(process: Any, base: type) -> Iterator[tuple[str, object]]:
     """Yield each inherited field with its value, or an item of that, which has the wrong type."""
-    try:
-        hints = get_type_hints(base)
-    except NameError:  # an annotation is imported only for type checkers
-        return
+    hints = type_hints(base)
     for name in spec_of(base).fields:
         if hasattr(process, name):
             for misfit in _misfits_in(getattr(process, name), hints[name]):
@@ -127,5 +124,5 @@ def _describe(value: object, misfit: object) -> str:
 
 
 def _annotation(base: type, name: str) -> str:
-    written = (get_annotations(owner) for owner in base.__mro__)
+    written = (own_annotations(owner) for owner in base.__mro__)
     return str(next(annotations[name] for annotations in written if name in annotations))

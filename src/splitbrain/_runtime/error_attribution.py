@@ -19,6 +19,7 @@ from typing import Any, NamedTuple
 from splitbrain._runtime.introspection.code_names import lines_storing
 from splitbrain._runtime.watchdog import Overrun, TimeUp, is_step_frame
 from splitbrain.protocols.api import Context, Inner, ProtocolError
+from splitbrain.protocols.hints import own_annotations
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.step import Event, Fire, Invoke, Receive, Start
 
@@ -173,7 +174,9 @@ def describe_error(error: BaseException) -> str:
     if isinstance(error, AttributeError) and isinstance(error.obj, Context) and error.name:
         from difflib import get_close_matches
 
-        known = sorted(name for name in {*dir(Context), *Context.__annotations__} if name[0] != "_")
+        known = sorted(
+            name for name in {*dir(Context), *own_annotations(Context)} if name[0] != "_"
+        )
         if error.name not in known:
             close = get_close_matches(error.name, known, 1)
             hint = f"did you mean {close[0]}?" if close else f"it has {', '.join(known)}"

@@ -50,7 +50,7 @@ def test_non_finite_floats_are_distinguishable() -> None:
 
 
 def test_sent_messages_are_validated() -> None:
-    with pytest.raises(ProtocolError, match="cannot be sent: unhashable type: 'list' inside it"):
+    with pytest.raises(ProtocolError, match="cannot be sent: a list is mutable"):
         MESSAGE_CONVERTERS[Point](Point([1]))
     with pytest.raises(ProtocolError, match="declare its class with @message"):
         MESSAGE_CONVERTERS[int](1)
