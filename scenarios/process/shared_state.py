@@ -7,18 +7,22 @@ also be a log or a cache, which does no harm, and the code does not show which i
 So we simulate the seed twice more, from the values that the variables had before the first run. In
 one run all nodes share them. In the other each process has its own copy, and loses it in a crash,
 as on real machines. If the two runs differ, one process has used what another one wrote.
+
+A process's copy of a `functools.cache` starts empty. An object that cannot be copied, such as a
+generator, allows no such experiment, so a change to one rules out a pass.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import suppress
-from copy import deepcopy
+from dataclasses import dataclass
 from types import FunctionType, ModuleType
 from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime.error_attribution import RunError
 from splitbrain._runtime.introspection.methods import names_used
+from splitbrain.protocols.deferred_names import global_value
 from splitbrain.protocols.step import dispatch, snapshot
 
 if TYPE_CHECKING:
@@ -38,7 +42,9 @@ class Variable:
     def read(self) -> object:
         """Return the value, or None if it has none."""
         if isinstance(self._owner, dict):
-            return self._owner.get(self._name)
+            return global_value(self._owner, self._name)
+        if isinstance(self._owner, type):  # `getattr` would unwrap a static method
+            return vars(self._owner).get(self._name)
         with suppress(AttributeError, ValueError):  # the latter is an empty cell
             return getattr(self._owner, self._name)
         return None
@@ -54,25 +60,70 @@ class Variable:
 Values = Mapping[Variable, object]
 
 
-def variables_of(function: FunctionType, is_users: Callable[[str], bool]) -> Iterator[Variable]:
-    """Yield the variables that outlive a call. ``is_users`` selects the modules to look into."""
+@dataclass(frozen=True, slots=True)
+class SharedState:
+    """The globals through which processes may have communicated.
+
+    Attributes:
+        names: Those that processes mutate, and the caches that hold mutable results.
+        uncopied: Those of the ``names`` of which a process cannot get its own copy.
+        initial: The variables that may hold them, with their values before the first run.
+        copy: Copies a list of such values.
+    """
+
+    names: list[str]
+    uncopied: list[str]
+    initial: Values
+    copy: Callable[[list[object]], list[object]]
+
+
+def variables_of(
+    function: FunctionType, modules: Iterable[ModuleType], is_users: Callable[[str], bool]
+) -> Iterator[Variable]:
+    """Yield the variables that outlive a call.
+
+    Args:
+        function: The function.
+        modules: Those that it imports itself.
+        is_users: Selects the modules to look into.
+    """
     names = names_used(function)
-    used = (function.__globals__.get(name) for name in sorted(names))
-    modules = [vars(one) for one in used if isinstance(one, ModuleType) and is_users(one.__name__)]
-    for namespace in (function.__globals__, *modules):
-        yield from (Variable(namespace, name) for name in sorted(names & namespace.keys()))
+    namespaces = [function.__globals__, *(vars(one) for one in modules if is_users(one.__name__))]
+    for namespace in namespaces:  # a worklist, for names such as `package.module.TABLE`
+        for name in sorted(names & namespace.keys()):
+            variable = Variable(namespace, name)
+            value = variable.read()
+            if not isinstance(value, ModuleType):
+                yield variable
+            elif is_users(value.__name__) and not any(vars(value) is one for one in namespaces):
+                namespaces.append(vars(value))
     yield from (Variable(cell, "cell_contents") for cell in function.__closure__ or ())
     yield from (Variable(function, name) for name in ("__defaults__", "__kwdefaults__", "__dict__"))
 
 
-def depends_on_sharing(initial: Values, set_up: Callable[[], Cluster], until_us: int) -> bool:
-    """Return whether a run changes if no two processes share the variables in ``initial``."""
+def describe_sharing(state: SharedState, set_up: Callable[[], Cluster], until_us: int) -> str:
+    """Return why a run says nothing because of its globals, or "" if they are harmless."""
+    consequence = (
+        "real nodes would neither share nor keep in a crash; use a volatile(…) or durable(…) field"
+    )
+    if state.uncopied:
+        return (
+            f"the nodes may pass data through {' or '.join(state.uncopied)}, which cannot be "
+            f"copied for each node to test that, and which {consequence}"
+        )
+    if state.names and _depends_on_sharing(state, set_up, until_us):
+        return f"the nodes pass data through {' or '.join(state.names)}, which {consequence}"
+    return ""
+
+
+def _depends_on_sharing(state: SharedState, set_up: Callable[[], Cluster], until_us: int) -> bool:
+    """Return whether a run changes if no two processes share any variable."""
 
     def behaviour(*, is_shared: bool) -> list[object]:
-        current = {variable: variable.read() for variable in initial}
+        current = {variable: variable.read() for variable in state.initial}
         cluster = set_up()
         try:
-            return _record_steps(cluster, until_us, initial, is_shared=is_shared)
+            return _record_steps(cluster, until_us, state, is_shared=is_shared)
         finally:
             cluster.close()
             _assign(current)
@@ -83,9 +134,10 @@ def depends_on_sharing(initial: Values, set_up: Callable[[], Cluster], until_us:
 
 
 def _record_steps(
-    cluster: Cluster, until_us: int, initial: Values, *, is_shared: bool
+    cluster: Cluster, until_us: int, state: SharedState, *, is_shared: bool
 ) -> list[object]:
     """Simulate a cluster, and return its steps, its observations and its history."""
+    initial = state.initial
     steps: list[object] = []
     values_by_owner: dict[int, Values] = {}
     processes = []  # keeps those that have crashed alive, so that their ids stay unique
@@ -94,7 +146,7 @@ def _record_steps(
         owner = 0 if is_shared else id(process)
         if owner not in values_by_owner:
             processes.append(process)
-            copies = deepcopy([*initial.values()])  # all at once, since two may be one object
+            copies = state.copy([*initial.values()])  # all at once, since two may be one object
             values_by_owner[owner] = dict(zip(initial, copies, strict=True))
         _assign(values_by_owner[owner])
         dispatch(process, event, context)

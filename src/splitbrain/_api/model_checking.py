@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import closing
 from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 from typing import Any, Literal
 
@@ -29,6 +30,7 @@ from splitbrain.scenarios.process.nondeterminism import NondeterminismMonitor
 from splitbrain.scenarios.process.registry import PROTOCOLS
 from splitbrain.scenarios.process.shared_state import SHARED_STATE
 from splitbrain.scenarios.process.user_methods import MethodCalls
+from splitbrain.scenarios.process.wall_clock import WALL_CLOCK
 from splitbrain.scenarios.runner import build, run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.unused_members import UNUSED_MEMBER, describe_unused_member
@@ -334,18 +336,21 @@ class ModelChecker:
             self.model.timeouts is not None or options["depth"] or options["strategy"] != "bfs"
         )
         monitor = NondeterminismMonitor(self.model.nodes.values())
+        reasons: dict[str, str] = {}  # why a pass says nothing, by rule
         try:
-            if bounded:
-                found = explorer.explore(self.model, **options)
-            else:
-                found = explore_with_growing_bounds(
-                    self.model, on_completed=on_completed, **options
-                )
+            with monitor.watch_clock(partial(reasons.setdefault, WALL_CLOCK)):
+                if bounded:
+                    found = explorer.explore(self.model, **options)
+                else:
+                    found = explore_with_growing_bounds(
+                        self.model, on_completed=on_completed, **options
+                    )
         finally:
             monitor.report()
-        names, _ = monitor.shared_state()
-        if names and self.origin is not None:
-            found = replace(found, omitted=(*found.omitted, *_sharing_of(self.origin[0])))
+        if (monitor.shared_state().names or monitor.may_read_clock) and self.origin is not None:
+            reasons |= _outside_inputs_of(self.origin[0])
+        outside = (OmittedCheck(rule, why, required=True) for rule, why in reasons.items())
+        found = replace(found, omitted=(*found.omitted, *outside))
         if self.origin is not None:
             found = replace(found, omitted=(*found.omitted, *_unused_member_of(self.origin[0])))
         violated = [name for name in found.paths if found.results[name].verdict == "violated"]
@@ -361,11 +366,10 @@ class ModelChecker:
         return ExploreResult(found, tuple(self.left_out), run)
 
 
-def _sharing_of(scenario: Scenario) -> Iterator[OmittedCheck]:
-    """Yield why a pass says nothing, if a simulation shows that nodes share a global variable."""
-    run = run_scenario(scenario, 1, trace=False)
-    if why := run.cluster.inconclusive.get(SHARED_STATE):
-        yield OmittedCheck(SHARED_STATE, why, required=True)
+def _outside_inputs_of(scenario: Scenario) -> dict[str, str]:
+    """Simulate a seed, and return the reasons if nodes share a global or read the wall clock."""
+    reasons = run_scenario(scenario, 1, trace=False).cluster.inconclusive
+    return {rule: reasons[rule] for rule in (SHARED_STATE, WALL_CLOCK) if rule in reasons}
 
 
 def _unused_member_of(scenario: Scenario) -> Iterator[OmittedCheck]:

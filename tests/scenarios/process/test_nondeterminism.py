@@ -19,6 +19,7 @@ pytestmark = pytest.mark.filterwarnings("error")
 
 SOURCE = """\
 import functools, itertools, logging, os, random, secrets, time, uuid
+lazy import random as lazy_random
 from dataclasses import dataclass
 from datetime import datetime
 from random import randint as roll
@@ -81,6 +82,7 @@ def scenario(body: str, name: str = "Node") -> dict[str, Any]:
         ("list(roll(1, 6) for _ in 'ab')", "random", "roll"),
         ("random.Random().random()", "random", "random.Random"),
         ("import random as r; r.choice('ab')", "random", "r.choice"),
+        ("lazy_random.random()", "random", "lazy_random.random"),
         ("uuid.uuid4()", "random", "uuid.uuid4"),
         ("os.urandom(1)", "random", "os.urandom"),
         ("secrets.token_hex()", "random", "secrets.token_hex"),
