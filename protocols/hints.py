@@ -11,7 +11,6 @@ from __future__ import annotations
 
 import ast
 import inspect
-import sys
 import traceback
 from annotationlib import Format, get_annotations
 from collections.abc import Callable, Mapping
@@ -58,7 +57,7 @@ def type_hints(
     """
 
     def read() -> dict[str, Any]:
-        names = None if namespace is None else {**vars(sys.modules[owner.__module__]), **namespace}
+        names = None if namespace is None else {**vars(inspect.getmodule(owner)), **namespace}
         return get_type_hints(owner, names, include_extras=include_extras)
 
     return _evaluate(read, *getattr(owner, "__mro__", (owner,)))
@@ -124,8 +123,8 @@ def _modules_lacking(error: NameError, owners: tuple[object, ...]) -> list[Modul
     """Return the modules that may have written the annotation which raised an error."""
     *_, (frame, _) = traceback.walk_tb(error.__traceback__)
     # An annotation in quotes is not evaluated in a frame of its module.
-    names = [frame.f_globals.get("__name__"), *(getattr(one, "__module__", "") for one in owners)]
-    return [sys.modules[name] for name in names if name in sys.modules and name != "builtins"]
+    modules = map(inspect.getmodule, (frame, *owners))
+    return [module for module in modules if module and module.__name__ != "builtins"]
 
 
 def _checker_value(module: ModuleType, name: str) -> tuple[object, ...]:
@@ -139,7 +138,7 @@ def _checker_value(module: ModuleType, name: str) -> tuple[object, ...]:
     code = compile(ast.Module([definition], []), module.__name__, "exec", dont_inherit=True)
     defined: dict[str, object] = {}
     try:
-        _evaluate(lambda: exec(code, vars(module), defined))
+        _evaluate(lambda: exec(code, vars(module), defined), module)
         return (defined[name],)
     except Exception:  # it may name a stub, or a package that only developers install
         return (Unavailable(name, (), {}),)

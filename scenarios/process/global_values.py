@@ -9,7 +9,6 @@ from __future__ import annotations
 import gc
 import io
 import logging
-import random
 import sys
 import threading
 from array import array
@@ -28,6 +27,7 @@ from enum import Enum
 from functools import cache, lru_cache, partial
 from itertools import chain, count, islice
 from queue import Queue, SimpleQueue
+from random import Random
 from types import (
     BuiltinMethodType,
     FunctionType,
@@ -173,8 +173,7 @@ def _held_by_callable(value: Any) -> tuple[object, ...] | None:
     if isinstance(value, (MethodType, *_BUILT_IN_METHODS)):
         owner = value.__self__
         # The functions of `random` are methods of one generator, but that is a finding of its own.
-        is_global = isinstance(owner, CODE) or owner is None or owner is random.random.__self__  # type: ignore[attr-defined]
-        return None if is_global else (owner,)
+        return None if owner is None or isinstance(owner, (*CODE, Random)) else (owner,)
     if isinstance(value, partial):
         return (value.func, *value.args, *value.keywords.values())
     return (value.__func__,) if isinstance(value, staticmethod) else None
@@ -182,7 +181,7 @@ def _held_by_callable(value: Any) -> tuple[object, ...] | None:
 
 def _library_state(value: Any) -> Iterable[object] | None:
     """Return the state of an object whose purpose is to hold data, and None for any other."""
-    if type(value) is random.Random:
+    if type(value) is Random:
         return (repr(value.getstate()),)
     if isinstance(value, count):
         return (repr(value),)

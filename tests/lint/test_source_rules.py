@@ -36,6 +36,7 @@ CONTRACT = {
         "splitbrain.protocols.standing",
         "splitbrain.protocols.differences",
         "splitbrain.protocols.timing_use",
+        "splitbrain.protocols.hints",
     ),
     *("splitbrain.protocols.spec", "splitbrain.protocols.canonical", "splitbrain.protocols.named"),
     *("splitbrain.protocols.durations", "splitbrain.protocols.persistent_map"),
