@@ -5,10 +5,11 @@ from __future__ import annotations
 import json
 from collections.abc import Callable, Mapping
 from dataclasses import replace
-from inspect import Parameter, signature
+from inspect import Parameter
 from typing import TYPE_CHECKING, Any, Self
 
 from splitbrain._runtime.error_attribution import RunError, definition, error_location
+from splitbrain.protocols.hints import signature_of
 from splitbrain.scenarios.checks.user_defined.docstrings import without_markup
 from splitbrain.scenarios.process.class_loading import import_object
 from splitbrain.sim.check.evidence import Evidence
@@ -48,7 +49,7 @@ class RunFunction:
         self.name = name
         self._function = import_object(path)
         try:
-            _, *parameters = signature(self._function).parameters.values()
+            _, *parameters = signature_of(self._function).parameters.values()
         except TypeError, ValueError:
             raise FieldError(name, "a function whose first argument is the run") from None
         self.defaults = {parameter.name: self._default(parameter) for parameter in parameters}
