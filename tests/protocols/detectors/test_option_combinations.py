@@ -100,3 +100,37 @@ def test_restarted_peer_is_trusted_and_its_next_crash_is_detected(kind):
 def test_clock_jump_during_another_fault_resets_the_statistics(faults):
     check = {"eventual-strong-accuracy": {"bound": "1100ms"}}
     assert run_pair({"nfd-e": ESTIMATORS["nfd-e"]}, faults, check, "20s").verdict.verdict == "ok"
+
+
+def window_after(faults, **options):
+    run = run_pair({"phi": options}, faults, {"strong-completeness": {"bound": "1h"}}, "170s")
+    window = run.cluster.nodes["n1"].process.watched["n2"].estimators["phi"].window
+    return window.count, window.total // 1_000_000
+
+
+@pytest.mark.parametrize("seconds", [98, 102, 150])
+@pytest.mark.parametrize("fault", [{"partition": {"isolate": "n2"}}, {"pause": "n2"}])
+def test_phi_treats_an_outage_of_any_length_as_its_options_say(fault, seconds):
+    outage = [{"at": "10500ms", "for": f"{seconds}s", **fault}]
+    # Two samples of the first estimate, and all the time from the first heartbeat to the last.
+    assert window_after(outage)[1] == 2 + 168
+    for options in ({"suspected_gap": "skip"}, {"max_interval": "5s"}):
+        count, total_s = window_after(outage, **options)
+        assert count >= 169 - seconds >= total_s - 1
+
+
+@pytest.mark.parametrize("clocks", ["n1", "n2", "all"])
+def test_phi_takes_no_jump_of_a_clock_for_an_outage(clocks):
+    _, total_s = window_after([{"at": "10500ms", "clock_step": clocks, "by": "1h"}])
+    assert 159 <= total_s <= 161
+
+
+def test_bound_of_auto_allows_for_a_long_outage_that_phi_has_learned():
+    faults = [
+        {"at": "20s", "for": "400s", "partition": {"isolate": "n2"}},
+        {"at": "425s", "crash": "n2"},
+    ]
+    raw = {"protocol": "phi-accrual", "nodes": 2, "faults": faults, "checks": "auto"}
+    run = run_scenario(from_value(raw), 1, trace=False)
+    (suspected_us,) = suspicions_after(run, 425_000_000)
+    assert run.passed and suspected_us > 800_000_000
