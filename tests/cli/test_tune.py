@@ -81,8 +81,10 @@ def test_choice_that_the_held_out_part_refutes_is_replaced(splitbrain: Splitbrai
 def test_weak_evidence_is_reported(splitbrain: Splitbrain) -> None:
     assert tuned(splitbrain, QUIET, "--for cassandra")["recommended"]["default"]
     assert tuned(splitbrain, QUIET, "--for cassandra --detect-within 5s")["verdict"] == "unmet"
-    short, coarse = tuned(splitbrain, QUIET, "--for etcd")["warnings"]
-    assert "too short" in short
+    found = tuned(splitbrain, QUIET, "--for etcd --false-positives 7/week")
+    needed, coarse = found["warnings"]
+    assert "too short to confirm the goal of 7 per week" in found["advice"]
+    assert "record for at least 11.1 days" in needed
     assert "ping -i 0.1" in coarse
 
 

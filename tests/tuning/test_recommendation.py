@@ -216,7 +216,7 @@ def test_time_in_which_the_recorder_was_suspended_is_no_evidence(system):
     sent[-50:] = array("q", (us + 20 * DAY for us in sent[-50:]))
     tuning = tune(Deployment(recording), system, Goal())
     assert tuning.shortcomings == ("false-positives",)
-    assert any("too short" in text for text in warnings(tuning))
+    assert "too short" in " ".join([advice(tuning), *warnings(tuning)])
 
 
 def test_time_in_which_the_link_was_down_confirms_nothing():
@@ -299,3 +299,18 @@ def test_coarse_recording_still_shows_long_outages_and_a_short_pause():
     assert tuned("consul", rtts, interval_us=60 * SECOND).action == "fix-network"
     paused = tuned("consul", [500] * 10, interval_us=60 * SECOND, pause_us=6 * SECOND)
     assert paused.action == "change"
+
+
+@pytest.mark.parametrize("current", ["", "timeout=1.5s", "timeout=30s"])
+def test_advice_says_in_the_goals_unit_that_the_recording_cannot_confirm_it(current):
+    rtts_us = outages(2, count=4)
+    monthly = tuned("fixed", rtts_us, current, false_positives_per_day=1 / 30, period="month")
+    # No event in a time t bounds the rate by 3.689 / t. A third of these 908 s is held out.
+    assert monthly.confirmable_per_day == pytest.approx(3.689 * 86_400 * 3 / 908, rel=0.002)
+    assert "too short to confirm the goal of 1 per month, and so is any" in advice(monthly)
+    assert "It can confirm about 31,591 per month" in advice(monthly)
+    assert "per day" not in " ".join([advice(monthly), *warnings(monthly)])
+    daily = tuned("fixed", rtts_us, current, false_positives_per_day=1)
+    assert "too short to confirm the goal of 1 per day. It can" in advice(daily)
+    within_reach = tuned("fixed", rtts_us, current, false_positives_per_day=1000)
+    assert within_reach.recommended and "too short" not in advice(within_reach)

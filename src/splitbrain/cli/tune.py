@@ -23,12 +23,14 @@ def _positive_duration(text: str) -> int:
     return us
 
 
-def _daily_rate(text: str) -> float:
+def _daily_rate_and_period(text: str) -> tuple[float, str]:
+    from splitbrain.tuning.recommendation import PERIOD_DAYS
+
     count, _, period = text.partition("/")
-    days = {"hour": 1 / 24, "day": 1, "week": 7, "month": 30, "year": 365}
+    period = period or "day"
     try:
-        if 1e-9 < (rate := float(count) / days[period or "day"]) < 1e9:
-            return rate
+        if 1e-9 < (rate := float(count) / PERIOD_DAYS[period]) < 1e9:
+            return rate, period
     except ValueError, KeyError:
         pass
     raise ValueError(f"given {text!r}, expected a rate above 0, such as 2/day, 1/week or 1/month")
@@ -61,8 +63,8 @@ def _daily_rate(text: str) -> float:
 )
 @click.option(
     "--false-positives",
-    "per_day",
-    type=_daily_rate,
+    "rate",
+    type=_daily_rate_and_period,
     metavar="RATE",
     default="1/day",
     show_default=True,
@@ -139,7 +141,7 @@ def _daily_rate(text: str) -> float:
 def command(
     file: Path,
     system: str,
-    per_day: float,
+    rate: tuple[float, str],
     detection_us: int | None,
     pause_us: int | None,
     current: tuple[str, ...],
@@ -183,7 +185,9 @@ def command(
     except RecordingError as error:
         raise CommandError(str(error)) from None
     deployment = Deployment(recording, members, timeouts_us, round_trip, in_use)
-    tuning = tune(deployment, system, Goal(per_day, detection_us, pause_us), _show_progress)
+    per_day, period = rate
+    goal = Goal(per_day, detection_us, pause_us, period)
+    tuning = tune(deployment, system, goal, _show_progress)
     end_status()
     print_result(as_json, tuning_json(tuning), tuning_lines(tuning))
     if figure is not None:

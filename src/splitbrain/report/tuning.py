@@ -10,7 +10,16 @@ from datetime import UTC, datetime, timedelta
 from splitbrain._runtime.text import wrap
 from splitbrain.protocols.values import MS, SECOND
 from splitbrain.report.table import table
-from splitbrain.report.tuning_advice import advice, name, number, rate, span, validation, warnings
+from splitbrain.report.tuning_advice import (
+    advice,
+    name,
+    number,
+    per_period,
+    rate,
+    span,
+    validation,
+    warnings,
+)
 from splitbrain.sim.recordings.recording import Recording
 from splitbrain.sim.units import format_duration
 from splitbrain.tuning.recommendation import DAY, Candidate, Tuning
@@ -43,7 +52,8 @@ def tuning_lines(tuning: Tuning) -> Iterator[str]:
     yield from (f"  {note}" for note in (*_accounting(tuning.recording), *tuning.recording.notes))
     yield ""
     yield from _outage_lines(tuning)
-    header = ("setting", "detection", "max pause", "false positives", "per day (95 % CI)", "")
+    rate_heading = f"per {tuning.goal.period} (95 % CI)"
+    header = ("setting", "detection", "max pause", "false positives", rate_heading, "")
     yield from table(
         header, [_row(candidate, tuning) for candidate in tuning.candidates], right=(1, 2, 3)
     )
@@ -72,6 +82,7 @@ def tuning_json(tuning: Tuning) -> dict[str, object]:
             "columns": dict(recording.columns),
         },
         "goal": asdict(tuning.goal),
+        "confirmable_per_day": tuning.confirmable_per_day,
         "verdict": tuning.verdict,
         "action": tuning.action,
         "advice": advice(tuning),
@@ -147,14 +158,14 @@ def _row(candidate: Candidate, tuning: Tuning) -> tuple[str, ...]:
     )
     counts = ("?", "too coarse")
     if candidate.resolved:
-        counts = (number(candidate.overall.count), rate(candidate.overall))
+        counts = (number(candidate.overall.count), rate(candidate.overall, tuning.goal))
     times = (f"{us / SECOND:.2f} s" for us in (candidate.detection_us, candidate.pause_us))
     return name(candidate), *times, *counts, ", ".join(filter(None, marks))
 
 
 def _advice_lines(tuning: Tuning) -> Iterator[str]:
     goal, chosen = tuning.goal, tuning.recommended
-    parts = [f"false positives at most {goal.false_positives_per_day:.3g} per day"]
+    parts = [f"false positives at most {per_period(goal.false_positives_per_day, goal)}"]
     if goal.detection_us:
         parts.append(f"detection within {format_duration(goal.detection_us)}")
     if goal.pause_us:
@@ -165,8 +176,9 @@ def _advice_lines(tuning: Tuning) -> Iterator[str]:
         yield from (f"    {line}" for line in chosen.setting.config.splitlines())
         yield ""
     if chosen is not None and chosen.resolved:
-        yield f"False positives in the first two thirds: {rate(chosen.training)} per day"
-        yield f"False positives in the last third:       {rate(chosen.held_out)} per day"
+        unit = f"per {goal.period}"
+        yield f"False positives in the first two thirds: {rate(chosen.training, goal)} {unit}"
+        yield f"False positives in the last third:       {rate(chosen.held_out, goal)} {unit}"
     yield from wrap(f"{tuning.verdict.upper()}: {validation(tuning)}", 100, hanging="")
     for warning in warnings(tuning):
         yield from wrap(warning, 100, hanging="")

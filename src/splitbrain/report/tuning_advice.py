@@ -7,17 +7,47 @@ from math import floor, log10
 
 from splitbrain.protocols.values import MS, SECOND
 from splitbrain.sim.units import format_duration
-from splitbrain.tuning.recommendation import DAY, Candidate, Rate, Tuning, max_recording_us
+from splitbrain.tuning.recommendation import (
+    DAY,
+    PERIOD_DAYS,
+    Candidate,
+    Goal,
+    Rate,
+    Tuning,
+    lowest_confirmable_rate,
+    max_recording_us,
+)
 
 
 def advice(tuning: Tuning) -> str:
-    """Say what to do, and why."""
+    """Say what to do and why, and whether the recording is too short to confirm that."""
     baseline, chosen = tuning.baseline, tuning.recommended
     if chosen is None:
         meanwhile = " Leave your settings as they are for now." if baseline else ""
         return _advice_without_setting(tuning) + meanwhile
+    text = _advice_with_setting(tuning, chosen)
+    return f"{text} {_describe_reach(tuning)}" if tuning.is_too_short else text
+
+
+def _describe_reach(tuning: Tuning) -> str:
+    goal = tuning.goal
+    is_refused = goal.days_needed * DAY > max_recording_us(tuning.recording.interval_us)
+    others = ", and so is any that tune reads at this probe interval" if is_refused else ""
+    return (
+        "This recording is too short to confirm the goal of "
+        f"{per_period(goal.false_positives_per_day, goal)}{others}. It can confirm about "
+        f"{per_period(tuning.confirmable_per_day, goal)} at best."
+    )
+
+
+def _advice_with_setting(tuning: Tuning, chosen: Candidate) -> str:
+    baseline = tuning.baseline
     if baseline is None:
-        return f"USE {name(chosen)}: it meets the goal, and detects a crash in {_delay(chosen)}."
+        where = " in this recording" if tuning.is_too_short else ""
+        return (
+            f"USE {name(chosen)}: it meets the goal{where}, and detects a crash in "
+            f"{_delay(chosen)}."
+        )
     if chosen is baseline:
         return (
             f"KEEP YOUR SETTINGS: the recording does not show that {_baseline_name(baseline)} "
@@ -149,8 +179,8 @@ def _setting_warnings(tuning: Tuning) -> Iterator[str]:
         return
     if chosen.resolved and chosen.overall.per_day > goal.false_positives_per_day:
         yield (
-            f"The observed rate, {rate(chosen.overall)} false positives per day, is above the "
-            "goal, but may be chance. Look into the outages, and record for longer."
+            f"The observed rate, {rate(chosen.overall, goal)} false positives per {goal.period}, "
+            "is above the goal, but may be chance. Look into the outages, and record for longer."
         )
     if chosen is baseline:
         return
@@ -182,13 +212,12 @@ def _outage_warnings(tuning: Tuning, chosen: Candidate) -> Iterator[str]:
 
 
 def _recording_warnings(tuning: Tuning) -> Iterator[str]:
-    goal, recorded_us = tuning.goal, tuning.split.recorded_us
-    interval_us = tuning.recording.interval_us
-    needed_us = goal.days_needed * DAY
-    if recorded_us < needed_us:
-        confirmable = number(goal.false_positives_per_day * needed_us / recorded_us)
-        text = f"The recording is too short: it can confirm about {confirmable} per day at best. "
-        yield text + (_size_limit(tuning, interval_us) or f"This goal needs {span(needed_us)}.")
+    if tuning.is_too_short:
+        if tuning.recommended is None:  # otherwise the advice says so
+            yield _describe_reach(tuning)
+        needed = span(tuning.goal.days_needed * DAY)
+        size_limit = _size_limit(tuning, tuning.recording.interval_us)
+        yield size_limit or f"To confirm this goal, record for at least {needed}."
     unresolved = [candidate for candidate in tuning.candidates if not candidate.resolved]
     if periods := [candidate.setting.period_us for candidate in unresolved]:
         yield (
@@ -205,10 +234,10 @@ def _size_limit(tuning: Tuning, interval_us: int) -> str:
         return ""
     step = 10.0 ** (floor(log10(limit_us / DAY)) - 1)  # for two significant digits
     days = floor(limit_us / DAY / step) * step  # rounded down, so that a recording this long fits
-    confirmable = goal.false_positives_per_day * goal.days_needed / days
+    confirmable = per_period(lowest_confirmable_rate(days), goal)
     return (
         f"With probes {format_duration(interval_us)} apart, record for at most {days:g} days: tune "
-        f"reads no more. That can confirm about {number(confirmable)} per day, but not this goal."
+        f"reads no more. That can confirm about {confirmable}, but not this goal."
     )
 
 
@@ -226,9 +255,17 @@ def _baseline_name(baseline: Candidate) -> str:
     return f"{whose} ({name(baseline)})"
 
 
-def rate(one: Rate) -> str:
-    """Format a daily rate and its interval."""
-    return f"{number(one.per_day)} ({number(one.low)} to {number(one.high)})"
+def rate(one: Rate, goal: Goal) -> str:
+    """Format a rate and its interval in the goal's unit, without naming that unit."""
+    days = PERIOD_DAYS[goal.period]
+    return f"{number(one.per_day * days)} ({number(one.low * days)} to {number(one.high * days)})"
+
+
+def per_period(per_day: float, goal: Goal) -> str:
+    """Format a daily rate in the goal's unit, as in ``1 per month``."""
+    value = per_day * PERIOD_DAYS[goal.period]
+    digits = number(value) if value >= 0.01 else f"{value:.3g}"  # `number` would round it to 0
+    return f"{digits} per {goal.period}"
 
 
 def number(value: float) -> str:

@@ -30,6 +30,7 @@ from splitbrain.tuning.replay import Outage, find_outages
 from splitbrain.tuning.systems import SYSTEMS, Deployment, Setting
 
 DAY = 86_400 * SECOND
+PERIOD_DAYS = {"hour": 1 / 24, "day": 1, "week": 7, "month": 30, "year": 365}
 _MAX_DAYS = 60
 _HELD_OUT = 1 / 3
 _SLOW_FACTOR, _SLOW_US = 3, 10 * SECOND
@@ -41,16 +42,20 @@ Shortcoming = Literal["false-positives", "round-trip", "pause", "detection"]
 
 @dataclass(frozen=True)
 class Goal:
-    """Limits on the false positives per day and the mean detection time; a pause to tolerate."""
+    """Limits on the false positives per day and the mean detection time; a pause to tolerate.
+
+    ``period`` is the unit in which the user gave the rate, and in which the advice states rates.
+    """
 
     false_positives_per_day: float = 1.0
     detection_us: int | None = None
     pause_us: int | None = None
+    period: str = "day"
 
     @property
     def days_needed(self) -> float:
         """The shortest recording whose held-out part can confirm the goal."""
-        return Rate.of(0, DAY).high / self.false_positives_per_day / _HELD_OUT
+        return lowest_confirmable_rate(days=1) / self.false_positives_per_day
 
 
 @dataclass(frozen=True)
@@ -205,6 +210,16 @@ class Tuning:
             return "refuted"
         return "confirmed" if self._is_confirmed(self.recommended) else "inconclusive"
 
+    @property
+    def confirmable_per_day(self) -> float:
+        """The lowest rate of false positives that a recording of this length can confirm."""
+        return lowest_confirmable_rate(self.split.recorded_us / DAY)
+
+    @property
+    def is_too_short(self) -> bool:
+        """Whether even a recording of this length without an outage cannot confirm the goal."""
+        return self.confirmable_per_day > self.goal.false_positives_per_day
+
     def cut_off_outages(self, one: Candidate) -> list[Outage]:
         """Return the outages that may look harmless only because the recorder restarted."""
         return [out for out in self.outages if out.cut_off and out.duration_us <= one.timeout_us]
@@ -327,6 +342,11 @@ def _assess(
     down = _is_mostly_down(recording, max_rtt_us)
     outages = sorted(find_outages(recording), key=lambda outage: -outage.duration_us)
     return Tuning(system, recording, goal, tuple(candidates), tuple(outages), down, split)
+
+
+def lowest_confirmable_rate(days: float) -> float:
+    """Return the daily rate that a recording confirms if its held-out part has no outage."""
+    return Rate.of(0, DAY).high / (days * _HELD_OUT)
 
 
 def max_recording_us(interval_us: int) -> int:
