@@ -223,6 +223,29 @@ def test_refused_votes_are_counted_by_rule_if_they_do_not_fit():
     assert lines(run)[1] == "11 2 refused votes (already voted: 1, stale term: 1)"
 
 
+def test_refused_pre_vote_is_no_refused_vote():
+    pre_vote = RequestVote(term=1, last_log_index=7)
+    run = refused_candidacy(
+        at(6, "n1", Send("n2", pre_vote)), on("n2", pre_vote, Send("n1", Vote(False)))
+    )
+    assert lines(run)[1:] == ["11 n2 refuses to vote for n1: already voted for itself"]
+
+
+@pytest.mark.parametrize(
+    ("gives_up_ms", "expected"),
+    [(11.5, ["12 1 granted vote arrives too late, 2ms after the election began"]), (13, [])],
+)
+def test_granted_vote_is_listed_if_the_candidate_has_given_up(gives_up_ms, expected):
+    request = RequestVote(term=1)
+    run = play(
+        at(10, "n1", Send("n2", request), role="candidate", term=1),
+        on("n2", request, Send("n1", Vote(True))),
+        at(gives_up_ms, "n1", role="follower"),
+        protocol=Server,
+    )
+    assert lines(run)[1:] == expected
+
+
 def test_other_events_with_the_fields_of_a_vote_request_are_no_refusals():
     odd = [RequestVote(term=(1, "n1")), Ping(RequestVote(term=1))]
     run = play(STANDS, at(20, "n1", *(Send("n2", message) for message in odd)), protocol=Server)

@@ -105,6 +105,18 @@ def counted_refusals(run, line, total, clauses):
     assert all(0 < int(count) <= rules.count(rule) for rule, count in said.items())
 
 
+@sentence(r"(\d+) granted votes? arrives? too late, (?:up to )?SPAN after the election began")
+def late_votes(run, line, count, span):
+    late = set()
+    for event, before, _ in run.steps():
+        vote = event["value"] if event["kind"] == "message" else {}
+        if vote.get("$") == "VoteReply" and vote["granted"] and within(line, [event]):
+            state = before[event["node"]]
+            if (state["role"], state["current_term"]) != ("candidate", vote["term"]):
+                late.add((event["src"], event["node"], vote["term"]))
+    assert 0 < int(count) <= len(late)
+
+
 @sentence(
     r"NODES ignores? the vote requests of NODES: "
     r"(?:it|they) (still leads?|heard a leader within the election timeout) \(sticky_leader\)"

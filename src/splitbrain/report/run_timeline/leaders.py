@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections import Counter
-from collections.abc import Container, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import chain
 from typing import TYPE_CHECKING
@@ -14,7 +13,6 @@ from splitbrain.report.run_timeline.facts import (
     Fact,
     first_fitting,
     first_wrapping,
-    format_nodes,
     group_by,
     joined,
     nodes_of,
@@ -22,6 +20,7 @@ from splitbrain.report.run_timeline.facts import (
 )
 from splitbrain.report.run_timeline.logs import format_terms
 from splitbrain.report.run_timeline.states import CANDIDATES, RoleChange
+from splitbrain.report.run_timeline.votes import Candidacy, vote_facts
 from splitbrain.sim.check.elections import (
     BECAME,
     STEPPED,
@@ -32,7 +31,6 @@ from splitbrain.sim.check.elections import (
 if TYPE_CHECKING:
     from splitbrain.report.run_timeline.record import RunRecord
 
-_RULES = {"stale-term": "stale term", "already-voted": "already voted", "log-behind": "log behind"}
 _CHECK_QUORUM_TIMER = "QuorumDue"
 WITHOUT_TERMS = frozenset(("bully", "chang-roberts", "omega"))
 """Protocols whose observed ``term`` is only a local counter, which two leaders may share."""
@@ -225,7 +223,7 @@ def election_facts(
                 candidacies.append((change, following.at_us if following else None))
             if _has_won(change, following):
                 won_terms.add((group_of[change.node], change.term))
-    listed: set[tuple[str, int]] = set()
+    listed: dict[tuple[str, int], Candidacy] = {}  # by node and term
     for candidacy, until_us in candidacies:
         node, term = candidacy.node, candidacy.term
         fact = Fact(candidacy.at_us, "election", _describe_failed_elections, (node,), data=term)
@@ -236,9 +234,9 @@ def election_facts(
             yield replace(fact, describe=_describe_candidacies, key=term)
         else:
             continue
-        listed.add((node, term))
+        listed.setdefault((node, term), Candidacy(candidacy, until_us))
     if listed:
-        yield from _refusal_facts(record, listed)
+        yield from vote_facts(record, listed)
 
 
 def _has_won(change: RoleChange, following: RoleChange | None) -> bool:
@@ -248,50 +246,6 @@ def _has_won(change: RoleChange, following: RoleChange | None) -> bool:
     # An unfamiliar role, such as "primary", may be the protocol's name for the leader.
     is_promoted = following is not None and following.role not in ("", "follower", *CANDIDATES)
     return change.role == "candidate" and is_promoted
-
-
-def _refusal_facts(record: RunRecord, candidacies: Container[tuple[str, int]]) -> Iterator[Fact]:
-    """Yield the votes that were refused or withheld from ``candidacies``, each a (node, term)."""
-    requests = {}
-    for event in record.events_with(b'"last_log_term":'):  # a field of a vote request
-        if event["kind"] != "message" or not isinstance(event["value"], dict):
-            continue
-        term = event["value"].get("term")
-        if type(term) is int and (event["src"], term) in candidacies:
-            requests[event["id"]] = event
-    for event_id, cause in record.refusals(requests.values()).items():
-        at_us = requests[event_id]["t"]
-        describe = _describe_ignored if cause.kind == "ignored-vote" else _describe_refusals
-        yield Fact(at_us, "election", describe, (cause.node,), is_minor=True, causes=(cause,))
-
-
-def _describe_ignored(facts: Sequence[Fact]) -> str:
-    clauses = []
-    for reason, same in group_by(facts, lambda fact: fact.causes[0].reason).items():
-        voters = nodes_of(same)
-        candidates = format_nodes(fact.causes[0].peer for fact in same)
-        if reason == "leads":
-            why = "it still leads" if len(voters) == 1 else "they still lead"
-        else:
-            subject = "it" if len(voters) == 1 else "they"
-            why = f"{subject} heard a leader within the election timeout"
-        who = with_verb(voters, "ignores", "ignore")
-        clauses.append(f"{who} the vote requests of {candidates}: {why} (sticky_leader)")
-    return "; ".join(clauses)
-
-
-def _describe_refusals(facts: Sequence[Fact]) -> str:
-    causes = [fact.causes[0] for fact in facts]
-    clauses = []
-    for (peer, text), same in group_by(causes, lambda cause: (cause.peer, cause.text)).items():
-        voters = list(dict.fromkeys(cause.node for cause in same))
-        who = with_verb(voters, "refuses", "refuse")
-        clauses.append(f"{who} to vote for {peer}: {text}")
-    counts = Counter(_RULES[cause.reason] for cause in causes).most_common()
-    counted = ", ".join(f"{rule}: {count}" for rule, count in counts)
-    return first_fitting(
-        "; ".join(clauses), f"{pluralize(len(causes), 'refused vote')} ({counted})"
-    )
 
 
 def _describe_candidacies(facts: Sequence[Fact]) -> str:

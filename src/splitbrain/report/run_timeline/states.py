@@ -33,7 +33,7 @@ class RoleChange(NamedTuple):
     """A node's new role and term, after an event of some ``kind``, perhaps a message from ``src``.
 
     A node that is down has the role "", and a node without a term has the term 0. ``timer`` is the
-    class name of the timer that fired, if the event was one.
+    class name of the timer that fired, if the event was one, and ``event`` is the step's id.
     """
 
     at_us: int
@@ -43,6 +43,7 @@ class RoleChange(NamedTuple):
     kind: str
     src: str | None
     timer: str | None = None
+    event: int = 0
 
 
 class Overwrite(NamedTuple):
@@ -291,7 +292,9 @@ class _Reader:
             self._standings[node] = standing
             if standing.role == "leader":
                 self._leaders[self._groups[node], standing.term] = node
-            change = RoleChange(step.t, node, *standing, cause.kind, cause.src, _timer_of(step))
+            change = RoleChange(
+                step.t, node, *standing, cause.kind, cause.src, _timer_of(step), step.id
+            )
             self.states.roles.append(change)
 
     def _note_commit_index(self, node: str, at_us: int) -> None:
