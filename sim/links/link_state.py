@@ -90,6 +90,10 @@ class BandwidthQueue:
         self._free = start + size_bytes * 8_000_000  # a bit takes 10^6 units of 1/bps µs
         return -((now - self._free) // self._bps)  # (free - now) / bps, rounded up
 
+    def wait_us(self, now_us: int) -> int:
+        """Return how long a message that is queued now waits until its transmission begins."""
+        return max(0, self._free // self._bps - now_us)
+
     def _try_reserve_space(self, now: int, start: int, size_bytes: int) -> bool:
         """Reserve queue space for a message if it has to wait. Return False if it does not fit."""
         starts = self._starts  # plain (start time, bytes) tuples, since this runs for every message

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
+from itertools import pairwise
 from typing import TYPE_CHECKING
 
 from splitbrain._runtime.text import pluralize
@@ -15,8 +16,10 @@ from splitbrain.protocols.api import SECOND
 from splitbrain.protocols.contract import field_of
 from splitbrain.scenarios.checks.consensus.commit_readings import CommitReadings
 from splitbrain.scenarios.checks.inputs.checker_inputs import crashed_nodes
+from splitbrain.scenarios.checks.inputs.connectivity import Damage, lasting_records
 from splitbrain.scenarios.checks.inputs.deadlines import awaited_faults, stable_from
 from splitbrain.scenarios.checks.recovery.deadline_advice import describe_unending_faults
+from splitbrain.scenarios.checks.recovery.tolerance import demands_majority_service
 from splitbrain.scenarios.checks.rounding import round_up
 from splitbrain.scenarios.runs.unchecked_logs import UNCHECKED_STALL, UNDECIDED_CATCH_UP
 from splitbrain.sim.check.catch_up import CATCH_UP, CatchUp, Stall, measure_catch_up
@@ -25,12 +28,13 @@ from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.node_stops import collect_stops
 from splitbrain.sim.check.result import Obligation, Ok, Result, Violated
 from splitbrain.sim.check.watched_logs import NAME, Reading
-from splitbrain.sim.units import format_duration
+from splitbrain.sim.units import format_bandwidth, format_duration
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
 
 _MIN_NOTED_US = 1 * SECOND  # commits may usually spread at once, and yet a retry waits for a timer
+_TOLERATED_LAG_SHARE = 4  # a lag of over a quarter of the time since the faults is always long
 REPLICATED_LOG = "replicated-log"
 # The other rules of `replicated-log` decide whether a run has tested enough.
 OPTIONAL_CATCH_UP = CATCH_UP._replace(if_none="", standalone=False)
@@ -60,7 +64,8 @@ def with_catch_up_of_classes(
 ) -> Result:
     """Add the rule `CATCH_UP` to the result of the other rules of ``replicated-log``.
 
-    With ``only_final``, the bound applies only to the stalls that last until the end.
+    With ``only_final``, the bound applies only to the stalls that last until the end. A follower
+    that advances, but is far behind at the end, then leaves the rule undecided.
     """
     if isinstance(safety, Violated):  # it may be the reason why a follower is stuck
         return safety
@@ -100,7 +105,7 @@ def with_catch_up_of_classes(
             are_connected=is_follower,
             joined_us=record.joined_us,
         )
-        stalls = [stall for stall in found.stalls if stall.is_final or not only_final]
+        stalls = [stall for stall in found.stalls if _is_last(run, stall) or not only_final]
         return found._replace(stalls=stalls)
 
     # Comparing logs is costly, and can only shorten a stall. So most runs need only the commits.
@@ -111,7 +116,79 @@ def with_catch_up_of_classes(
     if bound_us and (longest_us > min(bound_us, _MIN_NOTED_US) or not is_tested):
         readings = list(record.readings(with_logs=True))
         measured = measure(readings)
-    return _add_rule(run, readings, measured, safety, bound_us, REPLICATED_LOG, only_final)
+    result = _add_rule(run, readings, measured, safety, bound_us, REPLICATED_LOG, only_final)
+    # Where a majority must serve under a lasting fault, its leader must also serve its followers.
+    is_owed = bool(endless) and demands_majority_service(run.scenario)
+    if isinstance(result, Ok) and (only_final or is_owed):
+        return _without_laggard(run, readings, measured, result, stable_us, may_wait=not endless)
+    return result
+
+
+def _is_last(run: RunResult, stall: Stall) -> bool:
+    """Return whether a stall is final, or ends only in the run's last instant."""
+    return stall.is_final or stall.until_us >= run.end_us
+
+
+def _without_laggard(
+    run: RunResult,
+    readings: Sequence[Reading],
+    measured: CatchUp,
+    passed: Ok,
+    stable_us: int,
+    *,
+    may_wait: bool,
+) -> Result:
+    """Withhold a pass if a connected follower ends without entries that were committed long ago.
+
+    Suppose that n3 installs a snapshot every ten seconds, and each is ten seconds old by then. It
+    never stalls for long, but it never catches up either. That is no violation, because more time
+    might do. If the run ``may_wait``, the result asks for that time.
+    """
+    damage = Damage.at(run, run.end_us, lasting_records(run))
+    # A lag that grows throughout the run is itself the usual delay, so compare it with the run too.
+    share_us = (run.end_us - stable_us) // _TOLERATED_LAG_SHARE
+    limit_us = min(_long_lag_us(readings), max(share_us, _MIN_NOTED_US))
+    for stall in measured.stalls:
+        leader, follower = stall.leader.node, stall.follower.node
+        committed_us = stall.leader_commits.reached_us(stall.follower.n_committed + 1)
+        assert committed_us is not None  # or the follower would not be behind
+        lag_us = run.end_us - max(stable_us, committed_us)
+        if not _is_last(run, stall) or lag_us <= limit_us:
+            continue
+        ways = (leader, follower), (follower, leader)
+        if damage.are_linked(leader, follower) and not any(
+            _is_relay_lost(run, damage, *way) for way in ways
+        ):
+            why = (
+                f"{follower} is up and connected, but has not caught up: it ends with "
+                f"{_compare_with_leader(stall, run.end_us)}{_describe_full_link(run, stall)}"
+            )
+            due_us = run.end_us + lag_us if may_wait else 0
+            return _evidence_of(passed).undecided(OPTIONAL_CATCH_UP, why, due_us=due_us)
+    return passed
+
+
+def _is_relay_lost(run: RunResult, damage: Damage, src: str, dst: str) -> bool:
+    nodes = run.cluster.network.topology.nodes
+    return src in nodes and dst in nodes and not damage.has_route(run.cluster, src, dst)
+
+
+def _describe_full_link(run: RunResult, stall: Stall) -> str:
+    """Name, as a suffix, a link on the way to a follower that has a long queue at the end."""
+    network, nodes = run.cluster.network, run.cluster.nodes
+    wire = network.get_or_create_link(nodes[stall.leader.node], stall.follower.node)
+    path = wire.path if wire and wire.path else (stall.leader.node, stall.follower.node)
+    for src, dst in pairwise(path):
+        hop = network.get_or_create_link(nodes[src], dst)
+        if hop is None or hop.queue is None or hop.spec.bandwidth_bps is None:
+            continue
+        if (wait_us := hop.queue.wait_us(run.end_us)) > _MIN_NOTED_US:
+            return (
+                f"; the link from {src} to {dst} is full: at "
+                f"{format_bandwidth(hop.spec.bandwidth_bps)}, a message waits "
+                f"{wait_us / SECOND:.1f}s to be sent"
+            )
+    return ""
 
 
 def _count_tested_followers(measured: CatchUp, bound_us: int) -> int:
@@ -165,7 +242,9 @@ def _add_rule(
     overdue = [stall for stall in measured.stalls if 0 < bound_us < stall.duration_us]
     if overdue:
         first = min(overdue, key=lambda stall: stall.from_us)
-        return _violate(evidence, rule, first, None if only_final else bound_us)
+        limit_us = None if only_final else bound_us
+        cause = _describe_full_link(run, first) if first.is_final else ""
+        return _violate(evidence, rule, first, limit_us, cause)
     if not isinstance(safety, Ok):
         return safety
 
@@ -214,13 +293,15 @@ def _are_connected(run: RunResult, first: str, second: str) -> bool:
     return True
 
 
-def _violate(evidence: Evidence, rule: Obligation, stall: Stall, bound_us: int | None) -> Result:
+def _violate(
+    evidence: Evidence, rule: Obligation, stall: Stall, bound_us: int | None, cause: str
+) -> Result:
     due_us = stall.until_us if bound_us is None else stall.from_us + bound_us
     until = "the end" if stall.is_final else _format_time(stall.until_us)
     limit = "" if bound_us is None else f", although the bound is {format_duration(bound_us)}"
     what = (
         f"{stall.follower.node} did not advance from {_format_time(stall.from_us)} to {until}"
-        f"{limit}: at {_format_time(due_us)} it had {_compare_with_leader(stall, due_us)}"
+        f"{limit}: at {_format_time(due_us)} it had {_compare_with_leader(stall, due_us)}{cause}"
     )
     nodes = stall.follower.node, stall.leader.node
     events = (stall.follower.event,)
@@ -235,12 +316,16 @@ def _compare_with_leader(stall: Stall, at_us: int) -> str:
 
 def _find_stuck_follower(readings: Sequence[Reading], measured: CatchUp) -> Stall | None:
     """Return the longest stall at the end of the run, if it is too long to be an ordinary delay."""
+    limit_us = _long_lag_us(readings)
+    stuck = [stall for stall in measured.stalls if stall.is_final and stall.duration_us > limit_us]
+    return max(stuck, key=lambda stall: stall.duration_us, default=None)
+
+
+def _long_lag_us(readings: Sequence[Reading]) -> float:
     progress = CommitProgress()
     for reading in readings:
         progress.add(reading.at_us, reading.node, reading.n_committed)
-    limit_us = max(progress.long_lag_us(), _MIN_NOTED_US)
-    stuck = [stall for stall in measured.stalls if stall.is_final and stall.duration_us > limit_us]
-    return max(stuck, key=lambda stall: stall.duration_us, default=None)
+    return max(progress.long_lag_us(), _MIN_NOTED_US)
 
 
 def _describe_final_stall(stall: Stall) -> str:
