@@ -29,7 +29,7 @@ In reading order:
   three siblings derive that, and `detector_bounds` finds the time bounds of a failure detector.
 * `reasons` words why a guarantee or its bound is left out, and what would bring it back.
 * `auto_checks` merges the guarantees with the checks that the scenario lists.
-* `client_traffic`, `rumor_sources` and `transactions` give a protocol something to do, with the
-  helpers in `activity`. `default_size` chooses nodes and duration.
+* `client_traffic`, `rumor_sources`, `replica_updates` and `transactions` give a protocol something
+  to do, with the helpers in `activity`. `default_size` chooses nodes and duration.
 * `unbounded_checks` removes the bounds of ``checks``, and `sweeps` sums up a sweep's points.
 """
