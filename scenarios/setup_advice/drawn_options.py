@@ -138,6 +138,7 @@ _RAFT = (
     _tuning("forwarding to the leader", "forward", False),
     _tuning("entries kept before a snapshot", "trailing", 0),
     _tuning("snapshots in several chunks", "chunk", 1000),
+    _tuning("chunks resent with every heartbeat", "chunk_timeout", None),
     _tuning("few catch-up rounds", "catch_up_rounds", 10),
     _tuning("observed commits", "observe_commits", False),
     _tuning("keep-alives", "keep_alive", "0ms"),

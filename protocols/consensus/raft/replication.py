@@ -173,7 +173,7 @@ class Replication(Election):
         )
         for peer in self.others:
             if peer in sending:
-                self.send_snapshot_chunk(ctx, peer)
+                self.send_heartbeat_during_snapshot(ctx, peer, heartbeat)
             elif next_index[peer] > last:
                 ctx.send(peer, heartbeat)
             else:
@@ -336,8 +336,10 @@ class Replication(Election):
         """Start sending a snapshot to a follower that needs compacted entries."""
         raise NotImplementedError  # snapshots.py
 
-    def send_snapshot_chunk(self, ctx: Context, peer: NodeId) -> None:
-        """Continue sending a snapshot."""
+    def send_heartbeat_during_snapshot(
+        self, ctx: Context, peer: NodeId, heartbeat: AppendEntries
+    ) -> None:
+        """Keep a follower that is receiving a snapshot from starting an election."""
         raise NotImplementedError  # snapshots.py
 
     def on_follower_reply(self, ctx: Context, peer: NodeId, number: int) -> None:

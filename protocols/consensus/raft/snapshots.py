@@ -5,6 +5,11 @@ is the same, and a follower can take the leader's in place of the entries.
 
 The state machine is a persistent value, so a snapshot is a reference to it and costs nothing to
 take. Chunks are parts of the machine, then of the sessions.
+
+The leader sends one chunk at a time, and cannot know how long a chunk takes on the follower's link.
+If a timeout alone made it resend, the copies would fill a slow link. So it also waits until the
+follower answers a heartbeat that was sent after the timeout. That heartbeat has queued behind the
+chunk, so the chunk or its acknowledgement is probably lost. A follower that is down gets no copies.
 """
 
 from __future__ import annotations
@@ -12,13 +17,18 @@ from __future__ import annotations
 from dataclasses import replace
 from itertools import islice
 
-from splitbrain.protocols.api import Context, Log, Map, NodeId, on
+from splitbrain.protocols.api import Context, Log, Map, NodeId, on, on_timer
 from splitbrain.protocols.consensus.raft.entries import Chunk, Snapshot
 from splitbrain.protocols.consensus.raft.membership import Membership
-from splitbrain.protocols.consensus.raft.messages import AppendReply, InstallSnapshot, SnapshotReply
+from splitbrain.protocols.consensus.raft.messages import (
+    AppendEntries,
+    AppendReply,
+    InstallSnapshot,
+    SnapshotReply,
+)
 from splitbrain.protocols.consensus.raft.observations import SnapshotTaken
 from splitbrain.protocols.consensus.raft.progress import PROBE, SNAPSHOT, Incoming, Sending
-from splitbrain.protocols.consensus.raft.state import FOLLOWER
+from splitbrain.protocols.consensus.raft.state import FOLLOWER, ChunkTimeout
 
 
 class Snapshots(Membership):
@@ -54,7 +64,7 @@ class Snapshots(Membership):
         self.sending = self.sending.set(peer, Sending(snapshot, self.split_into_chunks(snapshot)))
         self.progress = self.progress.set(peer, SNAPSHOT)
         self.next_index = self.next_index.set(peer, snapshot.last_index + 1)
-        self.send_snapshot_chunk(ctx, peer)
+        self.send_chunk_and_await_reply(ctx, peer)
 
     def split_into_chunks(self, snapshot: Snapshot) -> tuple[Chunk, ...]:
         """Split a snapshot into chunks of at most ``options.chunk`` items."""
@@ -65,11 +75,17 @@ class Snapshots(Membership):
             chunks.append(Chunk("sessions", part))
         return tuple(chunks)
 
-    def send_snapshot_chunk(self, ctx: Context, peer: NodeId) -> None:
-        """Send a follower its first unacknowledged snapshot chunk.
+    def send_chunk_and_await_reply(self, ctx: Context, peer: NodeId) -> None:
+        """Send a follower the chunk that it needs, and restart the chunk's timeout."""
+        if self.sending[peer].timeout_round is not None:
+            self.sending = self.sending.set(peer, replace(self.sending[peer], timeout_round=None))
+        self.send_snapshot_chunk(ctx, peer)
+        timeout_us = self.options.chunk_timeout_us
+        if timeout_us != 0:
+            ctx.set_timer(ChunkTimeout(peer), after=timeout_us or self.options.heartbeat_us)
 
-        The leader repeats this at each heartbeat until the follower acknowledges the chunk.
-        """
+    def send_snapshot_chunk(self, ctx: Context, peer: NodeId) -> None:
+        """Send a follower its first unacknowledged snapshot chunk."""
         sending = self.sending[peer]
         snapshot, number = sending.snapshot, sending.next
         message = InstallSnapshot(
@@ -84,6 +100,21 @@ class Snapshots(Membership):
             self.round,
         )
         ctx.send(peer, message)
+
+    def send_heartbeat_during_snapshot(
+        self, ctx: Context, peer: NodeId, heartbeat: AppendEntries
+    ) -> None:
+        """Send an ordinary heartbeat, which the follower rejects while it lacks the snapshot."""
+        if self.options.chunk_timeout_us == 0:
+            self.send_snapshot_chunk(ctx, peer)
+        else:
+            ctx.send(peer, heartbeat)
+
+    @on_timer(ChunkTimeout)
+    def on_chunk_timeout(self, ctx: Context, t: ChunkTimeout) -> None:
+        """Let the answer to any later heartbeat trigger a resend (see `decrement_next_index`)."""
+        if (sending := self.sending.get(t.peer)) is not None:
+            self.sending = self.sending.set(t.peer, replace(sending, timeout_round=self.round))
 
     @on(SnapshotReply)
     def receive_snapshot_reply(self, ctx: Context, src: NodeId, m: SnapshotReply) -> None:
@@ -102,7 +133,7 @@ class Snapshots(Membership):
         if m.received < len(sending.chunks) and m.received != sending.next:
             self.sending = self.sending.set(src, replace(sending, next=m.received))
             if m.received > sending.next:
-                self.send_snapshot_chunk(ctx, src)
+                self.send_chunk_and_await_reply(ctx, src)
 
     def finish_sending_snapshot(self, ctx: Context, peer: NodeId, index: int) -> None:
         """Finish a snapshot transfer once the follower's state covers ``index``."""
@@ -110,6 +141,8 @@ class Snapshots(Membership):
         if sending is not None and sending.snapshot.last_index <= index:
             self.sending = self.sending.delete(peer)
             self.progress = self.progress.set(peer, PROBE)
+            if self.options.chunk_timeout_us != 0:
+                ctx.cancel_timer(ChunkTimeout(peer))
         if index > self.match_index.get(peer, index):
             self.advance_match_index(ctx, peer, index)
 
@@ -121,9 +154,13 @@ class Snapshots(Membership):
                 self.sending = self.sending.delete(peer)
 
     def decrement_next_index(self, ctx: Context, peer: NodeId, m: AppendReply) -> None:
-        """Ignore rejections of earlier messages while a snapshot is on its way."""
+        """While a snapshot is on its way, use a rejection only as a sign that a chunk is lost."""
         if self.progress[peer] is not SNAPSHOT:
             super().decrement_next_index(ctx, peer, m)
+            return
+        sending = self.sending.get(peer)
+        if sending and sending.timeout_round is not None and m.round > sending.timeout_round:
+            self.send_chunk_and_await_reply(ctx, peer)
 
     def init_next_and_match_index(self, ctx: Context) -> None:
         """Stop sending snapshots to removed servers."""

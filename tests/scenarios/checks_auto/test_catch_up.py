@@ -147,3 +147,68 @@ def test_bound_needs_a_commit_index():
     sections = {"traffic": {"clients": 1, "think": "300ms"}, "checks": checks, "faults": []}
     verdict = run("multi-paxos", duration="2s", **sections).verdict
     assert verdict.verdict == "unknown" and "`commit_index`" in verdict.why
+
+
+def behind_link(bandwidth):
+    slow = {"bandwidth": bandwidth}
+    return {"edges": [["n1", "n2"], ["n1", "n3", slow], ["n2", "n3", slow]]}
+
+
+def test_chunk_that_takes_many_heartbeats_to_transmit_is_sent_once():
+    scenario = {
+        "protocol": "raft",
+        "nodes": 3,
+        "parameters": {"snapshot_every": 10},
+        "topology": behind_link("100kbit/s"),
+        "traffic": {"clients": 1, "keys": 1000, "think": "10ms", "until": "2s"},
+        "faults": [{"at": "0s", "for": "2s", "crash": "n3"}],
+        "checks": [{"replicated-log": {"bound": "2s"}}],
+        "duration": "5s",
+    }
+    result = sb.run(scenario)
+    arrivals = [one for one in result.cluster.recorder.events() if one["kind"] == "message"]
+    values = [one["value"] for one in arrivals if one["value"]["$"] == "InstallSnapshot"]
+    chunks = [(value["last_index"], value["number"]) for value in values]
+    assert result.passed and chunks and len(chunks) == len(set(chunks))
+
+
+def test_full_link_to_a_follower_that_is_stuck_is_named():
+    sections = {
+        "traffic": {"clients": 1, "think": "100ms"},
+        "faults": [{"at": "0s", "for": "1s", "crash": "n3"}],
+        "checks": [{"replicated-log": {"bound": "1s"}}],
+        "duration": "3s",
+    }
+    verdict = run(topology=behind_link("200B/s"), **sections).verdict
+    assert verdict == "violated" and " to n3 is full: at 1600bit/s, a message waits" in verdict.why
+    assert run(topology=behind_link("1Mbit/s"), **sections).passed
+
+
+@sb.process(clock=True)
+class HalfCommits(RaftServer):
+    """A follower keeps advancing, but commits only half of what its leader has committed."""
+
+    def receive_append_entries(self, ctx, src, m):
+        super().receive_append_entries(ctx, src, replace(m, leader_commit=m.leader_commit // 2))
+
+
+@pytest.mark.slow
+def test_follower_that_advances_but_never_catches_up_is_no_pass():
+    sections = {
+        "traffic": {"clients": 1, "think": "200ms", "mix": {"put": 1}},
+        "faults": [],
+        "checks": [{"replicated-log": {"bound": "unknown"}}],
+        "duration": "3s",
+    }
+    verdict = run(HalfCommits, **sections).verdict
+    assert verdict != "ok" and "is up and connected, but has not caught up" in verdict.why
+    assert run(**sections).passed
+
+
+@pytest.mark.slow
+def test_connected_follower_that_is_stuck_is_no_pass_while_another_is_cut_off_for_good():
+    faults = [CUT_OFF, {"at": "10ms", "fire": "n1"}, {**OUTAGE, "crash": "n3"}]
+    size = {"nodes": 5, "traffic": {"clients": 1, "think": "100ms"}, "duration": "5s"}
+    result = dict(run(IgnoresRejections, faults=faults, **size).checks)["replicated-log"]
+    assert result.verdict == "unknown" and "n3 is up and connected, but has not" in result.why
+    assert run(faults=faults, **size).passed

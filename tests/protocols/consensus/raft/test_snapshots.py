@@ -9,12 +9,17 @@ from splitbrain.protocols.clients.messages import Request
 from splitbrain.protocols.consensus.raft.admin import Admin, AdminReply, TakeSnapshot
 from splitbrain.protocols.consensus.raft.configuration import Configuration
 from splitbrain.protocols.consensus.raft.entries import Chunk, Entry, Snapshot
-from splitbrain.protocols.consensus.raft.messages import AppendReply, InstallSnapshot, SnapshotReply
+from splitbrain.protocols.consensus.raft.messages import (
+    AppendEntries,
+    AppendReply,
+    InstallSnapshot,
+    SnapshotReply,
+)
 from splitbrain.protocols.consensus.raft.observations import SnapshotTaken
 from splitbrain.protocols.consensus.raft.progress import Progress
-from splitbrain.protocols.consensus.raft.state import HeartbeatDue
+from splitbrain.protocols.consensus.raft.state import ChunkTimeout, HeartbeatDue
 from splitbrain.protocols.machines.kv import KeyValueStore, Put
-from splitbrain.protocols.step import Invoke, Observe, Reply, Send, step
+from splitbrain.protocols.step import Invoke, Observe, Reply, Send, SetTimer, step
 from splitbrain.protocols.values import Log, Map
 from tests.protocols.consensus.raft.single_server import (
     WAIT,
@@ -117,14 +122,13 @@ def snapshot_chunk(s: Any, number: int, data: Chunk, *, done: bool) -> InstallSn
 
 
 def test_a_follower_whose_next_entry_is_compacted_gets_the_snapshot_in_chunks() -> None:
-    """§7, figure 13. A chunk is sent again with each heartbeat until it is acknowledged."""
+    """§7, figure 13."""
     s = leader()
     machine = Chunk("machine", (("x", 3),))
     session = Chunk("sessions", (("c1", s.sessions["c1"]),))
     first = sent(fire(s, HeartbeatDue()), "n3")
     assert first == [snapshot_chunk(s, 0, machine, done=False)]
     assert s.progress["n3"] is Progress.SNAPSHOT
-    assert sent(fire(s, HeartbeatDue()), "n3") == [snapshot_chunk(s, 0, machine, done=False)]
     second = sent(hear(s, "n3", SnapshotReply(2, 3, 1, False)))
     assert second == [snapshot_chunk(s, 1, session, done=True)]
     assert hear(s, "n3", SnapshotReply(2, 3, 1, False)) == ()  # a copy of the reply
@@ -133,12 +137,48 @@ def test_a_follower_whose_next_entry_is_compacted_gets_the_snapshot_in_chunks() 
     assert (s.progress["n3"], dict(s.sending)) == (Progress.REPLICATE, {})
 
 
+def reject_heartbeat(s: Any) -> list[Any]:
+    """Let n3 reject the next heartbeat, and return what the leader then sends to it."""
+    (heartbeat,) = sent(fire(s, HeartbeatDue()), "n3")
+    assert type(heartbeat) is AppendEntries and not heartbeat.entries
+    rejection = AppendReply(2, False, heartbeat.prev_log_index, heartbeat.round)
+    return list(sent(hear(s, "n3", rejection), "n3"))
+
+
+def test_a_chunk_is_resent_once_for_each_timeout() -> None:
+    s = leader(chunk_timeout_us=70_000)
+    assert SetTimer(ChunkTimeout("n3"), 70_000) in fire(s, HeartbeatDue())
+    assert reject_heartbeat(s) == []
+    assert fire(s, ChunkTimeout("n3")) == ()
+    assert [chunk.number for chunk in reject_heartbeat(s)] == [0]
+    assert reject_heartbeat(s) == []
+
+
+def test_a_chunk_is_not_resent_while_it_may_be_queued_on_a_slow_link() -> None:
+    s = leader()
+    fire(s, HeartbeatDue())
+    before_chunk = AppendReply(2, False, 4, s.round - 1)
+    fire(s, ChunkTimeout("n3"))
+    (after_timeout,) = sent(fire(s, HeartbeatDue()), "n3")
+    assert sent(hear(s, "n3", before_chunk)) == []
+    assert [chunk.number for chunk in sent(hear(s, "n3", SnapshotReply(2, 3, 1, False)))] == [1]
+    assert sent(hear(s, "n3", AppendReply(2, False, 4, after_timeout.round))) == []
+
+
+def test_without_a_chunk_timeout_every_heartbeat_is_the_chunk() -> None:
+    s = leader(chunk_timeout_us=0)
+    fire(s, HeartbeatDue())
+    (again,) = sent(fire(s, HeartbeatDue()), "n3")
+    assert (type(again), again.number) == (InstallSnapshot, 0)
+
+
 def test_a_follower_that_lost_its_chunks_gets_them_again() -> None:
     s = leader()
     fire(s, HeartbeatDue())
     hear(s, "n3", SnapshotReply(2, 3, 1, False))
     assert hear(s, "n3", SnapshotReply(2, 3, 0, False)) == ()
-    (again,) = sent(fire(s, HeartbeatDue()), "n3")
+    fire(s, ChunkTimeout("n3"))
+    (again,) = reject_heartbeat(s)
     assert again.number == 0
 
 
@@ -148,7 +188,8 @@ def test_a_late_acknowledgement_of_an_older_snapshot_does_not_end_the_transfer()
     hear(s, "n3", SnapshotReply(term=2, last_index=3, received=1, done=False))
     hear(s, "n3", SnapshotReply(term=2, last_index=2, received=1, done=True))
     assert s.progress["n3"] is Progress.SNAPSHOT
-    (chunk_sent,) = sent(fire(s, HeartbeatDue()), "n3")
+    fire(s, ChunkTimeout("n3"))
+    (chunk_sent,) = reject_heartbeat(s)
     assert (chunk_sent.last_index, chunk_sent.number) == (3, 1)
 
 

@@ -18,6 +18,7 @@ const EFFECTS = new Map(Object.entries({
   LeaseDue: () => 'end the lease',
   PromiseDue: () => 'allow votes again',
   BatchDue: () => 'send the batch',
+  ChunkTimeout: () => 'stop waiting for a snapshot chunk',
   TransferDue: () => 'give up the transfer',
   VotesDue: () => 'stop waiting for votes',
   AcksDue: () => 'resend the decision',
