@@ -83,6 +83,7 @@
       snapshot_every: 6
       trailing: 2
       logs: {n1: [1, 1, 1, 1, 1, 1], n2: [1, 2, 2, 2, 2], n3: [1, 2, 2, 2, 2]}
+    traffic: none  # further entries would move the snapshot beyond that index
     faults:
       - {at: 0s, for: 1s, partition: {isolate: n1}}
     checks: [{replicated-log: {bound: 2s}}]

@@ -10,6 +10,7 @@ parameters:
   election_timeout: [400ms, 600ms]
   heartbeat: 60ms
   snapshot_every: 3
+  chunk_timeout: 0s  # many copies of a snapshot, some of which arrive late
 nodes: 3
 link: {latency: 5ms..25ms}
 traffic:

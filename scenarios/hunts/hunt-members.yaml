@@ -14,6 +14,7 @@ parameters:
   sticky_leader: false
   catch_up_rounds: 0
   snapshot_every: 10
+  chunk_timeout: 0s  # many copies of a snapshot, some of which arrive late
 nodes: 5
 link: {latency: 2ms..20ms, loss: 2%}
 traffic:

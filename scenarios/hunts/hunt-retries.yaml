@@ -10,6 +10,7 @@ parameters:
   election_timeout: [100ms, 200ms]
   heartbeat: 40ms
   snapshot_every: 20
+  chunk_timeout: 0s  # many copies of a snapshot, some of which arrive late
 nodes: 3
 link: {latency: 2ms..20ms, loss: 10%}
 traffic:

@@ -15,6 +15,7 @@ parameters:
   snapshot_every: 5
   follower_reads: true
   clock_drift_ppm: 0
+  chunk_timeout: 0s  # many copies of a snapshot, some of which arrive late
 nodes: 3
 link: {latency: 2ms..20ms, duplicate: 20%, reorder: {probability: 15%, extra: 30ms..200ms}}
 client_link: 1ms  # the load is tuned to quick clients

@@ -95,6 +95,11 @@ _RAFT = (
         faults=[{"at": "1s", "disk": "leader", "fault": "slow", "delay": "1h"}],
         checks=["auto", {"recovers": {"bound": "5s"}}],
     ),
+    file(
+        "lost-chunk",
+        parameters={"snapshot_every": 5},
+        faults=[{"at": "1s", "for": "1s", "crash": {"role": "follower", "random": 1}}],
+    ),
     Scenario("stopped-clock", range(1, 4), _STOPPED_CLOCK, base="hunt-leases"),
     file(
         "old-read-index",

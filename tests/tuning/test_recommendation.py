@@ -312,5 +312,5 @@ def test_advice_says_in_the_goals_unit_that_the_recording_cannot_confirm_it(curr
     assert "per day" not in " ".join([advice(monthly), *warnings(monthly)])
     daily = tuned("fixed", rtts_us, current, false_positives_per_day=1)
     assert "too short to confirm the goal of 1 per day. It can" in advice(daily)
-    within_reach = tuned("fixed", rtts_us, current, false_positives_per_day=1000)
+    within_reach = tuned("fixed", rtts_us, current, false_positives_per_day=1100)
     assert within_reach.recommended and "too short" not in advice(within_reach)

@@ -195,13 +195,13 @@ class HalfCommits(RaftServer):
 @pytest.mark.slow
 def test_follower_that_advances_but_never_catches_up_is_no_pass():
     sections = {
-        "traffic": {"clients": 1, "think": "200ms", "mix": {"put": 1}},
+        "traffic": {"clients": 1, "think": "100ms", "mix": {"put": 1}},
         "faults": [],
         "checks": [{"replicated-log": {"bound": "unknown"}}],
         "duration": "3s",
     }
     verdict = run(HalfCommits, **sections).verdict
-    assert verdict != "ok" and "is up and connected, but has not caught up" in verdict.why
+    assert (verdict.verdict, verdict.rule) == ("violated", "followers-catch-up")
     assert run(**sections).passed
 
 

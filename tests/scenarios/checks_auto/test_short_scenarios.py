@@ -69,7 +69,7 @@ def test_protocol_faults_and_auto_checks_suffice(protocol, checks):
 
 
 def test_bundled_relatives_and_their_subclasses_are_other_protocols():
-    core_classes = {resolve(name).cls for name in CORE_NAMES}
+    core_classes = {resolve(name).cls for name in (*CORE_NAMES, "anti-entropy")}
     for name, protocol in PROTOCOLS.items():
         if name not in ("command", "client", "maelstrom"):
             profile = profile_of_kinds(parse_kinds(name))

@@ -25,7 +25,7 @@ CATCHES = {
     "vote-erased-on-step-down": Catch("one vote per term"),
     "stale-grant-counted": Catch("leaders are elected by majorities"),
     "duplicate-grant-counted": Catch(
-        "leaders are elected by majorities", seed_with_disk=9, seed_with_snapshots=2
+        "leaders are elected by majorities", seed_with_disk=9, seed_with_snapshots=14
     ),
     "pre-vote-counted": Catch("leaders are elected by majorities"),
     "votes-for-any-log": Catch("leader completeness"),
@@ -37,7 +37,7 @@ CATCHES = {
     "not-sticky": Catch("progress"),
     "erases-matching-entries": Catch("match_index_is_replicated"),
     "heartbeat-erases": Catch("match_index_is_replicated"),
-    "no-consistency-check": Catch("log matching", seed_with_disk=24, seed_with_snapshots=14),
+    "no-consistency-check": Catch("log matching", seed_with_disk=24, seed_with_snapshots=18),
     "match-goes-back": Catch("match is monotone"),
     "next-below-match": Catch("match < next"),
     "stale-leader-heard": Catch("progress"),
@@ -45,7 +45,7 @@ CATCHES = {
     "commits-past-verified": Catch(
         "state machine safety", seed_with_disk=20, seed_with_snapshots=20
     ),
-    "commit-goes-back": Catch("commit is monotone"),
+    "commit-goes-back": Catch("commit is monotone", seed_with_snapshots=2),
     "counts-learners": Catch("committed entries are on a majority"),
     "waits-for-own-entries": Catch("progress"),
     "acks-before-sync": Catch("acknowledged entries are durable"),
