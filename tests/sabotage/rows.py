@@ -98,7 +98,10 @@ _RAFT = (
     file(
         "lost-chunk",
         parameters={"snapshot_every": 5},
-        faults=[{"at": "1s", "for": "1s", "crash": {"role": "follower", "random": 1}}],
+        faults=[
+            {"at": "1s", "for": "1s", "crash": {"role": "follower", "random": 1}},
+            _on_every("InstallSnapshot", does="drop"),
+        ],
     ),
     Scenario("stopped-clock", range(1, 4), _STOPPED_CLOCK, base="hunt-leases"),
     file(
