@@ -51,6 +51,7 @@ def workdir(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
     for name in [name for name in os.environ if name.startswith("SPLITBRAIN_")]:
         monkeypatch.delenv(name)
     user_modules = (
+        "ballot",
         "byzantine",
         "changed",
         "dormant",

@@ -15,15 +15,15 @@ from splitbrain.classroom.live.persistence import SessionMismatchError
 from splitbrain.classroom.live.session import Session
 from splitbrain.scenarios.loader import from_bytes, load, load_scenario, read_raw
 from splitbrain.sim.trace.read import read_trace
-from tests.compat.support import HERE, LATEST, cli, cli_json, read_json, read_jsonl
+from tests.compat.support import HERE, RELEASE_1_3, cli, cli_json, read_json, read_jsonl
 
 pytestmark = [
     pytest.mark.moderate,
-    pytest.mark.parametrize("release", [LATEST]),
+    pytest.mark.parametrize("release", [RELEASE_1_3]),
     pytest.mark.usefixtures("stored"),
     pytest.mark.filterwarnings("ignore:the round trip"),  # it lets two candidates compete
 ]
-FOLDERS = sorted((HERE / LATEST / "stored/runs").iterdir())
+FOLDERS = sorted((HERE / RELEASE_1_3 / "stored/runs").iterdir())
 SIMULATED = [folder.name for folder in FOLDERS if not folder.name.startswith("real")]
 SHRUNK = [folder.name for folder in FOLDERS if (folder / "minimal").exists()]
 

@@ -12,7 +12,7 @@ import yaml
 from splitbrain.classroom.grading.assignment import load_assignment
 from splitbrain.classroom.grading.supervisor import run_submission
 from tests.classroom.grading.patches import SOLUTIONS
-from tests.compat.support import LATEST, cli_json, missing, read_json, since
+from tests.compat.support import RELEASE_1_3, cli_json, missing, read_json, since
 from tests.compat.tools.json_keys import key_paths
 
 pytestmark = [pytest.mark.moderate, pytest.mark.usefixtures("stored")]
@@ -31,7 +31,7 @@ def test_assignments_load_with_all_their_stages() -> None:
 
 
 @pytest.mark.slow
-@since("d67757be", LATEST)
+@since("d67757be", RELEASE_1_3)
 def test_grading_afresh_gives_the_same_scores() -> None:
     """One submission passes only because ``may_skip`` lists "who leads knows it"."""
     files = [Path(name, "results.json") for name in ("fails", "passes")]
@@ -47,7 +47,7 @@ def test_grading_afresh_gives_the_same_scores() -> None:
 
 
 @pytest.mark.parametrize("stage", ["quiet", "crash"])
-@since("d67757be", LATEST)
+@since("d67757be", RELEASE_1_3)
 def test_counterexample_in_the_feedback_still_fails(stage: str) -> None:
     with chdir("grades/feedback/fails"):
         assert cli_json(f"run {stage}.yaml --no-trace")["verdict"] == "violated"

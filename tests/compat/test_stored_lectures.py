@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 
 from splitbrain.scenarios.loader import from_bytes
-from tests.compat.support import LATEST, read_json, since
+from tests.compat.support import RELEASE_1_3, read_json, since
 from tests.compat.tools.classroom import request, serve
 
-pytestmark = [pytest.mark.slow, since("4e94e5e5", LATEST), pytest.mark.usefixtures("stored")]
+pytestmark = [pytest.mark.slow, since("4e94e5e5", RELEASE_1_3), pytest.mark.usefixtures("stored")]
 
 
 def test_lecture_resumes_with_its_tabs(workdir, monkeypatch):

@@ -8,12 +8,12 @@ from pathlib import Path
 import pytest
 
 from splitbrain.scenarios.loader import from_bytes, load
-from tests.compat.support import LATEST, VERSIONS, cli_json, read_json, since
+from tests.compat.support import RELEASE_1_3, VERSIONS, cli_json, read_json, since
 from tests.compat.tools.classroom import request, serve
 
 pytestmark = [
     pytest.mark.moderate,
-    since("75ed3dd2", LATEST),
+    since("75ed3dd2", RELEASE_1_3),
     pytest.mark.usefixtures("stored"),
     pytest.mark.parametrize(
         "name", ["heartbeat", "phi-accrual", "gossip", "raft", "two-phase-commit"]

@@ -8,7 +8,7 @@ import pytest
 
 from splitbrain.sim.trace.read import read_trace
 from tests.compat.support import (
-    LATEST,
+    RELEASE_1_3,
     cli,
     cli_json,
     every_surface,
@@ -86,7 +86,7 @@ def test_plot_draws_a_run() -> None:
     assert digest("cut")[:8] in Path(cli_json("plot runs/cut")["figure"]).read_text()
 
 
-@since("baf7fe6", LATEST)
+@since("baf7fe6", RELEASE_1_3)
 def test_histories_keep_their_verdicts() -> None:
     check = cli_json("check history.jsonl")
     assert (check["model"], check["result"]["verdict"]) == ("kv", "violated")

@@ -44,6 +44,7 @@ OLD_VERSIONS = {
     "4b54edea": "1.1.0",
     "0ecac83f": "1.2.0",
     "b09aec602": "1.3.0",
+    "33c885eb3": "2.0.0",
 }
 """The commit of each old release, and the version that its nodes report; 0.2 reports none."""
 WRITES = 20

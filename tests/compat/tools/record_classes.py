@@ -10,6 +10,7 @@ It covers every class that ``splitbrain.protocols`` defines:
 from __future__ import annotations
 
 import pkgutil
+from annotationlib import Format
 from collections.abc import Iterator
 from enum import Enum
 from importlib import import_module
@@ -31,11 +32,14 @@ def record_classes() -> Json:
     values, processes = {}, {}
     codecs: dict[frozenset[int], list[str]] = {}
     former_numbers: set[int] = set()
+    # A codec finds this enum in the annotations of `__annotate__`, but no process sends it.
+    unsent = Codec([Format]).names.keys()
     for path, cls in protocol_classes():
         if spec := process_spec(cls):
             groups = ("params", "durable", "volatile", "inner")
             processes[path] = {group: " ".join(getattr(spec, group)) for group in groups}
-            codecs.setdefault(frozenset(Codec.for_process(cls).names), []).append(path)
+            numbers = frozenset(Codec.for_process(cls).names.keys() - unsent)
+            codecs.setdefault(numbers, []).append(path)
         elif is_value_class(cls) or (issubclass(cls, Enum) and len(cls)):
             # A class with appended fields also decodes the layout that an earlier release recorded.
             values[path], *former = Codec([cls]).names.items()

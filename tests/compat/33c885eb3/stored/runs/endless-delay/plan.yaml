@@ -1,0 +1,1 @@
+- {at: 500ms, link: all, delay: 2s}

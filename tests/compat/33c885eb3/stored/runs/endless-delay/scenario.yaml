@@ -1,0 +1,15 @@
+name: endless-delay
+title: Raft serves nobody until the calm lifts the delay
+protocol: raft
+nodes: 3
+faults:
+- {at: 500ms, link: all, delay: 2s}
+checks: [progress]
+duration: 1500ms
+traffic:
+  clients: 3
+  think: 100ms
+  keys: 3
+  client: {timeout: 20s}
+seeds: [1]
+release: '2.0'

@@ -1,0 +1,1 @@
+- {at: 0s, link: all, delay: 1h}

@@ -1,0 +1,19 @@
+name: only-k-minimal
+title: "A minimal scenario for finally: all_or_none_know"
+text: |
+  Property: all_or_none_know must hold at the end of the run. Violated: the predicate is
+  false.
+protocol: gossip
+parameters: {k: 1}
+nodes: 8
+workload:
+- at: 100ms
+  node: n1
+  invoke: Publish
+  with: {rumor: r1}
+checks:
+- finally:
+    that: "properties:all_or_none_know"
+duration: 10s
+seeds: [2]
+release: '2.0'

@@ -1,0 +1,1 @@
+- {at: 500ms, until: 1s, crash: n2}

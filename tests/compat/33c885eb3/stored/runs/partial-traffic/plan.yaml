@@ -1,0 +1,3 @@
+- at: 700ms
+  until: 1.3s
+  partition: {isolate: leader}
