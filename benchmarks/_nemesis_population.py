@@ -9,6 +9,8 @@ from typing import Any
 
 from ruamel.yaml import YAML
 
+from splitbrain.scenarios.process.node_kinds import parse_kinds
+from splitbrain.scenarios.process.profiles import plain_sections
 from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS
 
 Raw = dict[str, Any]
@@ -27,9 +29,15 @@ POPULATION: tuple[str, ...] = tuple(sorted(BASE_OF.keys() - FAULT_FREE))
 
 def base(name: str) -> Raw:
     """Return a base scenario, which has the correct protocol and no faults."""
+    raw = _written_base(name)
+    # Every protocol gets the same clients, whatever a scenario file would assume for it.
+    return raw | plain_sections(raw, parse_kinds(raw["protocol"]))
+
+
+def _written_base(name: str) -> Raw:
     entry = dict(_DATA["bases"][name])
     del entry["bugs"]
-    parent = base(entry.pop("extends")) if "extends" in entry else _DATA["defaults"]
+    parent = _written_base(entry.pop("extends")) if "extends" in entry else _DATA["defaults"]
     merged = {
         key: parent[key] | entry[key] for key in _MERGED_KEYS if key in parent and key in entry
     }

@@ -264,7 +264,7 @@ bases:
   rumor:  # with the default k = 2, a rumor often misses a site even without faults
     protocol: rumor
     nodes: 5
-    parameters: {k: 20}
+    parameters: {mode: push, k: 20}
     workload: [{at: 1s, every: 5s, times: 6, node: {random: 1}, invoke: Publish, with: {rumor: "r{i}"}}]
     checks: [delivered-to-all: {bound: 20s}]
     duration: 60s

@@ -58,7 +58,7 @@ CHANGES: Mapping[str, tuple[str, ...]] = {
         _nemesis("500ms", "5s"),
         "traffic={clients: 4, loop: closed, think: 20ms, machine: kv, keys: 2, from: 500ms, "
         "until: 4s, mix: {get: 60%, put: 40%}, "
-        "client: {timeout: 300ms, deadline: 300ms, attempts: 1}}",
+        "client: {timeout: 300ms, deadline: 300ms, attempts: 1, backoff: {base: 20ms, cap: 1s}}}",
     ),
     "hunt-bare-raft": _SHORT,
     "hunt-elections": _SHORT,

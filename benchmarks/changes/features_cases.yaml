@@ -168,7 +168,7 @@ protocols:
           nodes: 3
           duration: 5s
           parameters: {snapshot_every: 10}
-          traffic: {clients: 2, think: 50ms, keys: 2, until: 4500ms}
+          traffic: {clients: 2, think: 50ms, keys: 2, until: 4500ms, client: {timeout: 500ms}}
           faults:
             - {at: 5ms, fire: n1, type: ElectionTimeout}
             - {at: 500ms, for: 1s, crash: n3}
@@ -222,7 +222,7 @@ protocols:
         scenario:
           nodes: 3
           duration: 5s
-          traffic: {clients: 3, think: 50ms, keys: 2, until: 4500ms}
+          traffic: {clients: 3, think: 50ms, keys: 2, until: 4500ms, client: {timeout: 500ms}}
           faults:
             - {at: 5ms, fire: n1, type: ElectionTimeout}
             - {at: 1s, for: 500ms, partition: {from: n3, to: n1}}

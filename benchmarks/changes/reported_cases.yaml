@@ -62,7 +62,9 @@
   scenario:
     nodes: 3
     parameters: {snapshot_every: 1}
-    traffic: {clients: 3, think: 100ms, keys: 3, idle: {from: 1800ms, until: 2500ms}}
+    traffic:
+      {clients: 3, think: 100ms, keys: 3, idle: {from: 1800ms, until: 2500ms},
+       client: {timeout: 500ms}}
     faults:
       - {at: 1ms, fire: n1, type: ElectionTimeout}
       - {at: 1s, until: 2s, partition: {isolate: n3}}
@@ -95,7 +97,9 @@
   scenario:
     nodes: 3
     parameters: {reads: lease, clock_drift_ppm: 200}
-    traffic: {clients: 3, think: 100ms, keys: 3, idle: {from: 1400ms, until: 2010ms}}
+    traffic:
+      {clients: 3, think: 100ms, keys: 3, idle: {from: 1400ms, until: 2010ms},
+       client: {timeout: 500ms}}
     faults:
       - {at: 151ms, fire: n1, type: ElectionTimeout}
       - {at: 1500ms, until: 3s, partition: {from: n1, to: n3}}
@@ -136,7 +140,9 @@
     nodes: 3
     duration: 8s
     parameters: {learners: [n3]}
-    traffic: {clients: 3, think: 100ms, keys: 3, idle: {from: 1800ms, until: 2200ms}}
+    traffic:
+      {clients: 3, think: 100ms, keys: 3, idle: {from: 1800ms, until: 2200ms},
+       client: {timeout: 500ms}}
     workload:
       - {at: 2s, node: n1, invoke: ChangeMembership, with: {changes: [{add: n3}]}}
     faults:
@@ -381,7 +387,7 @@
   scenario:
     parameters: {follower_reads: true}
     link: {latency: 1ms..10ms}
-    traffic: {clients: 5, think: 20ms, keys: 2, pinned: true}
+    traffic: {clients: 5, think: 20ms, keys: 2, pinned: true, client: {timeout: 500ms}}
     duration: 6s
     faults:
       - {at: 2s, for: 1s, partition: {minority: leader}}

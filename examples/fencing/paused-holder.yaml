@@ -4,7 +4,9 @@ text: |
   With `--set traffic.machine=fencing:Fenced`, the counter rejects the late save of c1.
 protocol: raft
 nodes: 3
-traffic: {clients: 2, think: 100ms, from: 1s, machine: "fencing:Unfenced", workload: "fencing:Increments"}
+traffic:
+  {clients: 2, think: 100ms, from: 1s, machine: "fencing:Unfenced", workload: "fencing:Increments",
+   keys: 10, client: {timeout: 500ms}}
 faults:
   - {at: 1250ms, for: 2s, pause: c1}
 checks: ["fencing:no_lost_increment"]

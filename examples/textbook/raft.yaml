@@ -13,7 +13,8 @@ traffic:
   think: 150ms
   from: 400ms
   until: 6500ms
-  client: {timeout: 200ms, deadline: 2s, backoff: {cap: 100ms}}
+  client: {timeout: 200ms, deadline: 2s, backoff: {cap: 100ms, base: 20ms}}
+  keys: 10
 faults:
   - {at: 50ms, until: 1500ms, partition: [[n1]]}
   - {at: 1500ms, for: 1s, partition: {isolate: leader}}

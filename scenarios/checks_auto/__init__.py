@@ -17,7 +17,8 @@ time for an election. The report lists them:
         {recovers: {tolerates: auto}}]
 
 The result is ordinary scenario data. A run stores that, so a later change of these defaults cannot
-affect a replay.
+affect a replay. A file that writes some keys of ``traffic`` keeps the others; see
+:mod:`splitbrain.scenarios.process.partial_sections`.
 
 In reading order:
 

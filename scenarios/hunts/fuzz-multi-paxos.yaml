@@ -11,7 +11,7 @@ nodes: 3
 link: {latency: 2ms..12ms}
 traffic:
   {clients: 3, loop: closed, think: 30ms, machine: kv, keys: 2, from: 100ms, until: 3s,
-   client: {timeout: 100ms, deadline: null, backoff: {cap: 100ms}}}
+   client: {timeout: 100ms, deadline: null, backoff: {cap: 100ms, base: 20ms}}}
 draw:
   quorums:
     one_of:

@@ -6,7 +6,7 @@ text: |
   go cold. Some runs only isolate the publisher or set a clock back. There, sites stop after twenty
   contacts, which is too many for a rumor to die out.
 protocol: rumor
-parameters: {k: null, period: 150ms}
+parameters: {k: null, period: 150ms, mode: push}
 nodes: 5
 link: {latency: 1ms..5ms}
 nemesis: auto

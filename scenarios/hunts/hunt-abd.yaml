@@ -12,7 +12,8 @@ link: {latency: 1ms..5ms, duplicate: 2%}
 client_link: 1ms  # the load is tuned to quick clients
 traffic:
   {clients: 4, loop: closed, think: 10ms, machine: kv, keys: 2, mix: {get: 70%, put: 30%},
-   client: {timeout: 200ms, deadline: 200ms, attempts: 1}, from: 100ms, until: 3s}
+   client: {timeout: 200ms, deadline: 200ms, attempts: 1, backoff: {base: 20ms, cap: 1s}},
+   from: 100ms, until: 3s}
 faults:
   - {at: 0s, until: 2s, link: all, loss: 2%, reorder: 20%, reorder_by: 50ms}
 nemesis:

@@ -12,7 +12,8 @@ parameters:
 nodes: 3
 link: {latency: 1ms..5ms}
 traffic:
-  {clients: 4, loop: closed, think: 20ms, machine: kv, keys: 3, from: 500ms, until: 9s}
+  {clients: 4, loop: closed, think: 20ms, machine: kv, keys: 3, from: 500ms, until: 9s,
+   client: {timeout: 500ms}}
 workload:
   - {at: 1s, node: leader, invoke: TransferLeadership, with: {to: n1}}
 faults:

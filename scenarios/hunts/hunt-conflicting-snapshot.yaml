@@ -14,7 +14,7 @@ nodes: 3
 link: {latency: 1ms..5ms}
 traffic:
   {clients: 2, loop: closed, think: 100ms, operations: 6, machine: kv, keys: 2,
-   mix: {append: 90%, get: 10%}, from: 1s, until: 6s}
+   mix: {append: 90%, get: 10%}, from: 1s, until: 6s, client: {timeout: 500ms}}
 faults:
   - {at: 1us, until: 3s, partition: {isolate: n1}}
 checks:

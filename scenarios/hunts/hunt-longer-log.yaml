@@ -12,7 +12,7 @@ nodes: 3
 link: {latency: 1ms..5ms}
 traffic:
   {clients: 2, loop: closed, think: 100ms, operations: 3, machine: kv, keys: 2,
-   mix: {append: 50%, get: 50%}, from: 1s, until: 6s}
+   mix: {append: 50%, get: 50%}, from: 1s, until: 6s, client: {timeout: 500ms}}
 faults:
   - {at: 1us, until: 3100ms, partition: {isolate: n1}}
   - {at: 3s, for: 2s, crash: leader}

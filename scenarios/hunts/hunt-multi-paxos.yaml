@@ -13,7 +13,7 @@ link: {latency: 5ms..25ms, duplicate: 10%}
 client_link: 1ms  # the load is tuned to quick clients
 traffic:
   {clients: 3, loop: closed, think: 20ms, machine: kv, keys: 2, from: 100ms, until: 2700ms,
-   client: {timeout: 100ms, backoff: {cap: 50ms}}}
+   client: {timeout: 100ms, backoff: {cap: 50ms, base: 20ms}, deadline: 5s}}
 faults:
   - {at: 0s, until: 2500ms, link: all, loss: 2%}
 draw:

@@ -16,7 +16,9 @@ parameters:
   sticky_leader: false
 nodes: 5
 link: {latency: 1ms..5ms}
-traffic: {clients: 4, loop: closed, think: 30ms, machine: kv, keys: 3, from: 1s, until: 7s}
+traffic:
+  {clients: 4, loop: closed, think: 30ms, machine: kv, keys: 3, from: 1s, until: 7s,
+   client: {timeout: 500ms}}
 workload:
   - {at: 1s, node: leader, invoke: TransferLeadership, with: {to: n1}}
   - {at: 1600ms, node: n1, invoke: ChangeMembership, with: {changes: [{add: n4}, {add: n5}]}}

@@ -7,7 +7,9 @@ text: |
 protocol: raft
 nodes: 4
 link: {latency: 2ms..4ms}
-traffic: {clients: 2, loop: closed, think: 50ms, machine: kv, keys: 2, from: 200ms, until: 2500ms}
+traffic:
+  {clients: 2, loop: closed, think: 50ms, machine: kv, keys: 2, from: 200ms, until: 2500ms,
+   client: {timeout: 500ms}}
 workload:
   - {at: 510ms, node: n1, invoke: ChangeMembership, with: {changes: [{remove: n4}]}}
   - {at: 520ms, node: n1, invoke: TakeSnapshot}

@@ -14,7 +14,7 @@ nodes: 5
 link: {latency: 1ms..5ms}
 traffic:
   {clients: 3, loop: closed, think: 100ms, machine: kv, keys: 2, from: 500ms, until: 9s,
-   client: {deadline: 2s}}
+   client: {deadline: 2s, timeout: 500ms}}
 workload:
   - {at: 1s, node: leader, invoke: TransferLeadership, with: {to: n1}}
   - {at: 2600ms, node: n2, invoke: TransferLeadership, with: {to: n5}}

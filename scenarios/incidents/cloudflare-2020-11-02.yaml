@@ -16,7 +16,9 @@ parameters:
   sticky_leader: false
 nodes: 3
 link: {latency: 1ms..5ms}
-traffic: {clients: 4, loop: closed, think: 100ms, machine: kv, keys: 4, from: 1s, until: 15s}
+traffic:
+  {clients: 4, loop: closed, think: 100ms, machine: kv, keys: 4, from: 1s, until: 15s,
+   client: {timeout: 500ms}}
 workload:
   - {at: 2s, node: leader, invoke: TransferLeadership, with: {to: n1}}
 faults:

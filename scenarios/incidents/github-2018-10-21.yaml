@@ -17,7 +17,7 @@ nodes: 5
 link: {latency: 30ms..35ms}
 traffic:
   {clients: 8, loop: closed, think: 400ms, machine: kv, keys: 8,
-   mix: {put: 60%, append: 20%, get: 20%}, from: 3s, until: 58s, client: {timeout: 2s}}
+   mix: {put: 60%, append: 20%, get: 20%}, from: 3s, until: 58s, client: {timeout: 2s}, bursts: []}
 workload:
   - {at: 2500ms, node: leader, invoke: TransferLeadership, with: {to: n1}}
 faults:

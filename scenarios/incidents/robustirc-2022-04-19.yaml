@@ -15,7 +15,9 @@ parameters:
   keep_alive: 1h
 nodes: 3
 link: {latency: 1ms..5ms}
-traffic: {clients: 2, loop: closed, think: 50ms, machine: kv, keys: 4, from: 1s, until: 7s}
+traffic:
+  {clients: 2, loop: closed, think: 50ms, machine: kv, keys: 4, from: 1s, until: 7s,
+   client: {timeout: 500ms}}
 faults:
   - {at: 2s, disk: leader, fault: slow, delay: 1h}
 checks:

@@ -11,7 +11,8 @@ nodes: 5
 link: {latency: 1ms..20ms, loss: 1%}
 traffic:
   {clients: 5, loop: closed, think: 20ms, machine: kv, keys: 2, mix: {get: 60%, put: 40%},
-   client: {timeout: 300ms, deadline: 300ms, attempts: 1}, from: 1s, until: 11s}
+   client: {timeout: 300ms, deadline: 300ms, attempts: 1, backoff: {base: 20ms, cap: 1s}},
+   from: 1s, until: 11s}
 faults:
   - {at: 3s, for: 2s, crash: n2}
   - {at: 4s, for: 2s, crash: n4}

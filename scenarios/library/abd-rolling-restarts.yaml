@@ -12,7 +12,8 @@ nodes: 3
 link: {latency: 1ms..50ms, loss: 10%}
 traffic:
   {clients: 6, loop: closed, think: 5ms, machine: kv, keys: 6, mix: {get: 80%, put: 20%},
-   client: {timeout: 600ms, deadline: 600ms, attempts: 1}, from: 1s, until: 19s}
+   client: {timeout: 600ms, deadline: 600ms, attempts: 1, backoff: {base: 20ms, cap: 1s}},
+   from: 1s, until: 19s}
 faults:
   - {at: 5s, for: 300ms, crash: n1}
   - {at: 6s, for: 300ms, crash: n2}

@@ -11,7 +11,9 @@ nodes: 5
 node_parameters:
   n1: {election_timeout: [50ms, 100ms]}  # times out first, so it becomes leader
 link: {latency: 1ms..5ms}
-traffic: {clients: 4, loop: closed, think: 30ms, machine: kv, keys: 4, from: 1s, until: 9s}
+traffic:
+  {clients: 4, loop: closed, think: 30ms, machine: kv, keys: 4, from: 1s, until: 9s,
+   client: {timeout: 500ms, deadline: 5s, backoff: {base: 20ms, cap: 1s}}}
 faults:
   - {at: 3s, for: 3s, crash: [n3, n4, n5]}
 checks:

@@ -13,7 +13,7 @@ topology:
   regions:
     place: {n1: Madrid/z1, n2: Madrid/z2, n3: Frankfurt, n4: London, n5: Osaka}
     jitter: {exponential: 10%}
-link: {loss: 1%}
+link: {loss: 1%, latency: 1ms}
 
 faults:
   - {at: 30s, for: 10s, pause: n4}

@@ -13,7 +13,7 @@ nodes: 5
 link: {latency: 1ms..5ms}
 traffic:
   {clients: 4, loop: closed, think: 40ms, machine: bank, keys: 8, balance: 100, amount: 30,
-   from: 1s, until: 11s}
+   from: 1s, until: 11s, client: {timeout: 500ms}}
 faults:
   - {at: 2s, for: 8s, link: all, loss: 5%, duplicate: 5%}
   - {at: 3s, for: 2s, crash: leader}

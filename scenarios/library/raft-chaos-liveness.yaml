@@ -34,7 +34,8 @@ clocks:
   n4: {ppm: 300}
   n5: {offset: 700ms, ppm: -100}
 traffic:
-  {clients: 4, loop: closed, think: 20ms..60ms, machine: kv, keys: 4, from: 500ms, until: 10s}
+  {clients: 4, loop: closed, think: 20ms..60ms, machine: kv, keys: 4, from: 500ms, until: 10s,
+   client: {timeout: 500ms}}
 workload:
   - {at: 1s, every: 2s, times: 4, node: leader, invoke: ChangeMembership,
      with: {changes: [{remove: n5}]}}

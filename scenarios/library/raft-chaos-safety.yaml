@@ -30,7 +30,8 @@ parameters:
 nodes: 5
 link: {latency: 1ms..8ms}
 traffic:
-  {clients: 4, loop: closed, think: 20ms..60ms, machine: kv, keys: 4, from: 500ms, until: 9s}
+  {clients: 4, loop: closed, think: 20ms..60ms, machine: kv, keys: 4, from: 500ms, until: 9s,
+   client: {timeout: 500ms}}
 workload:
   - {at: 1s, every: 2s, times: 4, node: leader, invoke: ChangeMembership,
      with: {changes: [{remove: n5}]}}

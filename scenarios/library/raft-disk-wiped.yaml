@@ -15,7 +15,9 @@ parameters:
   trailing: 10
 nodes: 5
 link: {latency: 1ms..5ms}
-traffic: {clients: 4, loop: closed, think: 30ms, machine: kv, keys: 4, from: 1s, until: 9s}
+traffic:
+  {clients: 4, loop: closed, think: 30ms, machine: kv, keys: 4, from: 1s, until: 9s,
+   client: {timeout: 500ms}}
 faults:
   - {at: 4s, for: 2s, crash: n2}
   - {at: 5s, disk: n2, fault: wipe}

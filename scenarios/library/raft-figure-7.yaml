@@ -21,7 +21,9 @@ parameters:
   terms: {n1: 7}
 nodes: 7
 link: {latency: 2ms..10ms}
-traffic: {clients: 2, loop: closed, think: 50ms, machine: kv, keys: 3, from: 2s, until: 5s}
+traffic:
+  {clients: 2, loop: closed, think: 50ms, machine: kv, keys: 3, from: 2s, until: 5s,
+   client: {timeout: 500ms}}
 faults:
   - {at: 1ms, until: 1s, pause: [n2, n4, n5]}
 checks:

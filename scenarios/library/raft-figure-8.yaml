@@ -17,7 +17,7 @@ nodes: 5
 link: {latency: 2ms..10ms}
 traffic:
   {clients: 3, loop: closed, think: 50ms, machine: kv, keys: 3,
-   mix: {put: 40%, cas: 30%, append: 30%}, from: 5s, until: 8s}
+   mix: {put: 40%, cas: 30%, append: 30%}, from: 5s, until: 8s, client: {timeout: 500ms}}
 faults:
   - {at: 1ms, until: 2s, crash: n5}
   - {at: 2ms, until: 4s, crash: n4}

@@ -11,7 +11,9 @@ parameters:
   heartbeat: 50ms
 nodes: 5
 link: {latency: 1ms..5ms}
-traffic: {clients: 4, loop: closed, think: 30ms, machine: counter, from: 1s, until: 15s}
+traffic:
+  {clients: 4, loop: closed, think: 30ms, machine: counter, from: 1s, until: 15s, keys: 10,
+   client: {timeout: 500ms}}
 faults:
   - {at: 2s, for: 1s, crash: leader}
   - {at: 4s, for: 1s, crash: leader}

@@ -14,7 +14,7 @@ nodes: 5
 link: {latency: 1ms..5ms}
 traffic:
   {clients: 5, loop: closed, think: 30ms, machine: lock, keys: 2,
-   mix: {acquire: 80%, holder: 10%, stale: 10%}, from: 1s, until: 11s}
+   mix: {acquire: 80%, holder: 10%, stale: 10%}, from: 1s, until: 11s, client: {timeout: 500ms}}
 faults:
   - {at: 3s, for: 2s, crash: leader}
   - {at: 6s, for: 3s, partition: {isolate: leader}}

@@ -13,7 +13,9 @@ parameters:
   voters: [n1, n2, n3]
 nodes: 5
 link: {latency: 1ms..5ms}
-traffic: {clients: 4, loop: closed, think: 30ms, machine: kv, keys: 4, from: 1s, until: 11s}
+traffic:
+  {clients: 4, loop: closed, think: 30ms, machine: kv, keys: 4, from: 1s, until: 11s,
+   client: {timeout: 500ms}}
 workload:
   - {at: 2s, node: leader, invoke: TransferLeadership, with: {to: n1}}
   - {at: 3001ms, node: n1, invoke: ChangeMembership, with: {changes: [{add: n4}, {add: n5}]}}

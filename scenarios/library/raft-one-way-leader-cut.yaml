@@ -12,7 +12,9 @@ parameters:
   heartbeat: 50ms
 nodes: 5
 link: {latency: 1ms..5ms}
-traffic: {clients: 4, loop: closed, think: 30ms, machine: kv, keys: 4, from: 1s, until: 11s}
+traffic:
+  {clients: 4, loop: closed, think: 30ms, machine: kv, keys: 4, from: 1s, until: 11s,
+   client: {timeout: 500ms}}
 workload:
   - {at: 2s, node: leader, invoke: TransferLeadership, with: {to: n1}}
 faults:

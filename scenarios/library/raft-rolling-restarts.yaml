@@ -12,7 +12,9 @@ parameters:
   snapshot_every: 40
 nodes: 5
 link: {latency: 1ms..5ms}
-traffic: {clients: 4, loop: closed, think: 30ms, machine: kv, keys: 4, from: 1s, until: 13s}
+traffic:
+  {clients: 4, loop: closed, think: 30ms, machine: kv, keys: 4, from: 1s, until: 13s,
+   client: {timeout: 500ms}}
 workload:
   - {at: 5500ms, node: leader, invoke: TransferLeadership, with: {to: n3}}
 faults:

@@ -14,7 +14,9 @@ parameters:
   check_quorum: false
 nodes: 5
 link: {latency: 1ms..5ms}
-traffic: {clients: 4, loop: closed, think: 30ms, machine: kv, keys: 4, from: 1s, until: 18s}
+traffic:
+  {clients: 4, loop: closed, think: 30ms, machine: kv, keys: 4, from: 1s, until: 18s,
+   client: {timeout: 500ms}}
 faults:
   - {at: 2s, until: 3500ms, partition: {isolate: n5}}
   - {at: 5s, for: 500ms, restart: n1, parameters: {pre_vote: true}}

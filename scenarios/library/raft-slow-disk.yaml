@@ -12,7 +12,9 @@ parameters:
 nodes: 5
 link: {latency: 1ms..5ms}
 disk: {sync: 1ms}
-traffic: {clients: 4, loop: closed, think: 30ms, machine: kv, keys: 4, from: 1s, until: 10s}
+traffic:
+  {clients: 4, loop: closed, think: 30ms, machine: kv, keys: 4, from: 1s, until: 10s,
+   client: {timeout: 500ms}}
 faults:
   - {at: 3s, for: 5s, disk: leader, fault: slow, delay: 500ms}
 checks:

@@ -14,7 +14,9 @@ parameters:
   chunk: 2
 nodes: 3
 link: {latency: 1ms..5ms}
-traffic: {clients: 4, loop: closed, think: 30ms, machine: kv, keys: 8, from: 1s, until: 9s}
+traffic:
+  {clients: 4, loop: closed, think: 30ms, machine: kv, keys: 8, from: 1s, until: 9s,
+   client: {timeout: 500ms}}
 faults:
   - {at: 2s, until: 6s, crash: n2}
 checks:

@@ -14,7 +14,9 @@ parameters:
   reads: index
 nodes: 5
 link: {latency: 1ms..5ms, loss: 0.5%}
-traffic: {clients: 5, loop: closed, think: 20ms, machine: kv, keys: 5, from: 1s, until: 25s}
+traffic:
+  {clients: 5, loop: closed, think: 20ms, machine: kv, keys: 5, from: 1s, until: 25s,
+   client: {timeout: 500ms}}
 faults:
   - {at: 5s, for: 10s, partition: {minority: leader}}
 checks:

@@ -12,7 +12,9 @@ parameters:
   pre_vote: false
 nodes: 5
 link: {latency: 10ms..15ms}
-traffic: {clients: 2, loop: closed, think: 100ms, machine: kv, keys: 3, from: 1s, until: 24s}
+traffic:
+  {clients: 2, loop: closed, think: 100ms, machine: kv, keys: 3, from: 1s, until: 24s,
+   client: {timeout: 500ms}}
 faults:
   - {at: 6s, for: 3s, crash: leader}
   - {at: 14s, for: 3s, crash: leader}

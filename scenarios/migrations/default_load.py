@@ -10,12 +10,11 @@ def write_out_missing_load(data: dict[str, Any]) -> None:
     from splitbrain.scenarios.model import has_auto
     from splitbrain.scenarios.process.class_loading import without_user_imports
     from splitbrain.scenarios.process.node_kinds import parse_kinds
-    from splitbrain.scenarios.process.profiles import settings_without_defaults
+    from splitbrain.scenarios.process.profiles import settings_without_load
 
     if has_auto(data.get("checks")):
         return
     # The defaults depend on the class, but reading stored data must not run any code. So this
     # raises for a class that is not imported yet, and the loader migrates the data once it is.
     with without_user_imports():
-        parse_kinds(data["protocol"])
-        data |= settings_without_defaults(data)
+        data |= settings_without_load(data, parse_kinds(data["protocol"]))

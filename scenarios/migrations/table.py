@@ -18,6 +18,7 @@ from splitbrain.scenarios.migrations.fixed_durations import write_out_durations
 from splitbrain.scenarios.migrations.former_meanings import write_out_meanings
 from splitbrain.scenarios.migrations.live_view import write_out_live_view
 from splitbrain.scenarios.migrations.loopback import write_out_spared_loopback
+from splitbrain.scenarios.migrations.partial_sections import write_out_plain_keys
 from splitbrain.scenarios.migrations.regions import write_out_regions
 from splitbrain.scenarios.migrations.releases import Release
 from splitbrain.scenarios.migrations.usual_commands import (
@@ -47,4 +48,5 @@ STEPS: tuple[Step, ...] = (
     Step(until=(1, 3), apply=write_out_live_view),
     Step(until=(1, 3), apply=write_out_usual_commands),
     Step(until=(2, 0), apply=write_out_time_units),
+    Step(until=(2, 0), apply=write_out_plain_keys),
 )

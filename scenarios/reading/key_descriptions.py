@@ -14,7 +14,8 @@ SCENARIO = {
     "It may be omitted if `topology` is a graph. "
     "Default for a core protocol: 5, or as many as the scenario names.",
     "topology": "Which nodes are linked. Default: a full mesh.",
-    "link": "The properties of every network link. Default: 1 ms and no loss.",
+    "link": "The properties of every network link. Default: no loss, and 1 ms unless a latency is "
+    "assumed for the protocol's family.",
     "service": "The time that a node takes for each step. Default: 0.",
     "inbox": "How many messages may wait for a busy node: a number, or `{limit: 100, shed: "
     "oldest}` to drop the oldest instead of the newest. Default: `unbounded`.",
@@ -23,7 +24,8 @@ SCENARIO = {
     "workload": "Operations at fixed times: the protocol's own, or a client's writes and reads. "
     "`[]` turns the default load off.",
     "traffic": "Simulated clients, which send requests over the network. `none` turns the default "
-    "load off.",
+    "load off. If a protocol has such a load, the keys that you leave out keep its values, which "
+    "`validate` shows, instead of their own defaults.",
     "faults": "The faults to inject in every run.",
     "nemesis": "Random faults drawn from the seed: `auto`, or your own settings.",
     "checks": "The properties that must hold. `auto` stands for the protocol's guarantees.",

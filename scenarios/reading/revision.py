@@ -14,6 +14,7 @@ from typing import Any
 
 from splitbrain.protocols.values import Map
 from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.process.profiles import plain_sections
 from splitbrain.scenarios.reading.drawn_configurations import read_with_draw
 from splitbrain.sim.faults.faults import Fault
 from splitbrain.sim.faults.plan import Plan, serialize_entries
@@ -41,6 +42,7 @@ def revise(
         FieldError: If the new sections are invalid.
     """
     raw = {key: value for key, value in {**scenario.raw, **sections}.items() if value is not None}
+    raw |= plain_sections(raw, scenario.right)  # a replay must add nothing to this data
     changed = {key for key, value in sections.items() if value != scenario.raw.get(key)}
     parsed: dict[str, Any] = {}
     if "checks" not in changed:

@@ -24,6 +24,7 @@ from typing import NamedTuple
 from splitbrain.scenarios.model import Completion, Scenario
 from splitbrain.scenarios.process.client_settings import NO_TRAFFIC
 from splitbrain.scenarios.process.node_kinds import Kinds, parse_kinds
+from splitbrain.scenarios.process.profiles import plain_sections
 from splitbrain.scenarios.reading.draw_syntax import parse_draw
 from splitbrain.scenarios.reading.setting_paths import Raw
 from splitbrain.scenarios.traffic.custom_machines import servers_machine
@@ -96,6 +97,8 @@ def read_scripted(written: Raw, read: Callable[[Raw], Scenario]) -> Scenario:
     section[key] = [*section.get(key, ()), *(traffic.call_value(call) for _, call in calls)]
     if key == "calls" and "clients" in section:
         section["clients"] = max([traffic.clients, *(int(call.client[1:]) for _, call in calls)])
+    # The calls have their clients by now, so no further ones may be assumed.
+    section = plain_sections({**data, "traffic": section}, kinds).get("traffic", section)
     try:
         scenario = read({**data, "traffic": section})
     except FieldError as error:

@@ -95,6 +95,8 @@ def scale_for_outage_us(base: Raw, scale_us: int) -> int:
     traffic = base.get("traffic")
     if not traffic or not traffic.keys().isdisjoint(("calls", "also")):
         return scale_us
+    if parse_duration(traffic.get("from", "0s")) >= _CRASH_AT_US:  # the crash must meet calls
+        traffic = {**traffic, "from": "0s"}
     crash = {"at": format_duration(_CRASH_AT_US), "after": {"sends": "Response"}}
     changes = {
         "traffic": {**traffic, "until": format_duration(_CALLS_END_US)},
@@ -131,7 +133,9 @@ def observe_service(base: Raw, scale_us: int, *, is_our_mix: bool, may_guess: bo
         if traffic.get("loop", "closed") == "closed" and traffic.keys().isdisjoint(
             ("calls", "also")
         ):
-            traffic |= {key: value for key, value in load.items() if is_our_mix or key != "keys"}
+            # A user's generator may have only the keys and the commands that the file asks of it.
+            kept = () if is_our_mix else ("keys", *(traffic.keys() & {"operations"}))
+            traffic |= {key: value for key, value in load.items() if key not in kept}
             traffic["from"] = format_duration(_FIRST_CALL * scale_us)
         duration = format_duration(max(_END * scale_us, parse_duration(base["duration"])))
         return pilots.run_once({**base, "traffic": traffic, "checks": checks, "duration": duration})

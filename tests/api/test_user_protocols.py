@@ -156,7 +156,12 @@ def test_common_misuses_name_the_fix() -> None:
         sb.plot(sb.campaign(DIE, 2))
 
 
-STORE = {"protocol": "raft", "nodes": 1, "traffic": {"clients": 1}, "duration": "600ms"}
+STORE = {
+    "protocol": "raft",
+    "nodes": 1,
+    "traffic": {"clients": 1, "think": "0s"},
+    "duration": "600ms",
+}
 
 
 def test_run_history_can_be_checked_and_written(tmp_path: Path) -> None:

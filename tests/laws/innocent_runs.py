@@ -72,7 +72,7 @@ FAMILIES = {
         SameGossip,
         ["rumor-push-pull", "rumor-push", "rumor-ring-topology"],
         {
-            "parameters": {"k": None},
+            "parameters": {"mode": "push", "k": None},
             "workload": [{"at": "1s", "node": "n1", "invoke": "Publish", "with": {"rumor": "a"}}],
             "faults": [{"at": "500ms", "for": "4s", "partition": {"isolate": "n2"}}],
         },

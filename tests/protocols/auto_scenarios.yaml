@@ -7,7 +7,7 @@ abd:
   nodes: 3
   traffic:
     {clients: 3, machine: kv, think: 40ms, keys: 2, mix: {get: 60%, put: 40%}, until: 2s,
-     client: {timeout: 500ms, deadline: 500ms, attempts: 1, network-duplicates: true}}
+     client: {timeout: 500ms, deadline: 500ms, attempts: 1, network-duplicates: true, backoff: {base: 20ms, cap: 1s}}}
   checks: [linearizable, {progress: {bound: 1s}}]
   duration: 3s
 

@@ -10,6 +10,7 @@ import pytest
 
 from splitbrain.protocols.api import SECOND
 from splitbrain.scenarios.loader import from_value
+from splitbrain.scenarios.process.profiles import without_defaults
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.cluster import OperationRecord
 
@@ -37,7 +38,7 @@ def run_and_check(service: str, traffic: dict[str, Any], **settings: Any) -> lis
     """Run a workload with default parameters, assert that the checks hold, return the history."""
     base = {"name": service, "title": service, "link": "1ms..5ms", "duration": "7s"}
     raw = {**base, **SERVICES[service], "checks": ["linearizable", PROGRESS], "traffic": traffic}
-    run = run_scenario(from_value(raw | settings), seed=1, trace=False)
+    run = run_scenario(from_value(without_defaults(raw | settings)), seed=1, trace=False)
     assert run.verdict.verdict == "ok", run.verdict
     return list(run.cluster.history)
 

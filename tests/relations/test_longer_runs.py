@@ -41,7 +41,7 @@ def gossip_case(rng):
     ]
     return {
         "protocol": "gossip",
-        "parameters": {"period": "200ms", "k": rng.choice([1, 5])},
+        "parameters": {"mode": "push", "period": "200ms", "k": rng.choice([1, 5])},
         "workload": rumors,
         "checks": [{"delivered-to-all": {"bound": "1s"}}],
     }

@@ -140,7 +140,12 @@ def test_punctual_peer_is_not_blamed_for_the_clock_of_its_monitor():
     "check", ["strong-accuracy", {"eventual-strong-accuracy": {"bound": "15s"}}]
 )
 def test_suspicion_that_swim_spreads_is_not_blamed_on_silence(check):
-    scenario = {"protocol": "swim", "nodes": 5, "duration": "16s", "link": {"loss": "35%"}}
+    scenario = {
+        "protocol": "swim",
+        "nodes": 5,
+        "duration": "16s",
+        "link": {"latency": "1ms", "loss": "35%"},
+    }
     assert not explain(run_of(scenario, seeds=[3], checks=[check])).causes
 
 

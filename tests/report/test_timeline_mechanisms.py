@@ -405,7 +405,7 @@ def test_monitor_that_trusts_a_ghost_is_not_said_to_be_down_itself():
 def test_page_never_shows_two_counts_for_one_rumor():
     publish = {"at": "1s", "node": "n2", "invoke": "Publish", "with": {"rumor": "hi"}}
     scenario = {"protocol": "gossip", "nodes": 8, "workload": [publish], "duration": "10s"}
-    run = run_of(scenario, parameters={"k": None})
+    run = run_of(scenario, parameters={"mode": "push"})
     learned = [at for at, _, seen, _ in run.observations if type(seen).__name__ == "Learned"]
     lines = page_data(run).about["narration"]
     assert [*shown_at(lines, learned[4])][1:] == [

@@ -29,7 +29,12 @@ def page_faults_per_message(scenario, depth):
 
 
 def test_no_depth_makes_each_handler_map_new_memory():
-    keys = {"protocol": "gossip", "nodes": 5, "parameters": {"k": None}, "duration": "100s"}
+    keys = {
+        "protocol": "gossip",
+        "nodes": 5,
+        "parameters": {"mode": "push", "k": None},
+        "duration": "100s",
+    }
     publish = {"at": "0s", "node": "n1", "invoke": "Publish", "with": {"rumor": "news"}}
     scenario = sb.load({**keys, "workload": [publish]})
     run_scenario(scenario, 1, trace=False)  # imports what a run needs

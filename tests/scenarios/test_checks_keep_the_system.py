@@ -98,7 +98,9 @@ def test_a_rumor_is_not_given_up_under_a_written_check():
     file = {"protocol": "gossip", "nodes": 40, "duration": "20s", "workload": [publish]}
     file["checks"] = [{"delivered-to-all": {"bound": "16s"}}]
     assert sb.run(file, trace=False).passed
-    assert sb.run({**file, "parameters": {"k": 1}}, trace=False).verdict == "violated"
+    assert (
+        sb.run({**file, "parameters": {"mode": "push", "k": 1}}, trace=False).verdict == "violated"
+    )
 
 
 def test_a_write_at_a_named_server_is_forwarded_under_a_written_check():

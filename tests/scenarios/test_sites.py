@@ -23,7 +23,8 @@ N1_LEADS = {
 
 
 def raft(**keys):
-    traffic = {"clients": 3, "think": "100ms"}
+    traffic = {"clients": 3, "think": "100ms", "keys": 10, "from": "0s"}
+    traffic["client"] = {"timeout": "500ms"}
     file = {"protocol": "raft", "nodes": 3, "topology": THREE, "traffic": traffic}
     return {**file, "checks": "auto", "duration": "4s", **keys}
 

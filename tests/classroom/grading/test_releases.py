@@ -30,7 +30,7 @@ stages:
   title: Serve after a restart
   points: 1
   scenarios:
-  - traffic: {{clients: 1, think: 100ms, client: {{timeout: 100ms}}}}
+  - traffic: {{clients: 1, think: 100ms, client: {{timeout: 2s}}}}
     faults: [{{at: 1s, for: 100ms, crash: n1}}]
     checks: [linearizable]
     {scenario}
@@ -108,7 +108,7 @@ def test_rule_that_is_younger_than_the_assignment_may_be_skipped(level, release,
 
 @pytest.mark.parametrize(
     ("releases", "deadline"),
-    [*(({level: 0.5}, "5s") for level in LEVELS), ({"top": 0.5, "scenario": 0.6}, None)],
+    [*(({level: 0.5}, "5s") for level in LEVELS), ({"top": 0.5, "scenario": 0.6}, "10s")],
 )
 def test_scenario_keeps_the_defaults_of_the_nearest_release(releases, deadline):
     spec = load(**releases).spec

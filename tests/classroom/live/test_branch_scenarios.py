@@ -18,7 +18,7 @@ SHORT_RAFT = {"protocol": "raft", "nodes": 3, "checks": "auto"}
 NEMESIS = {
     "protocol": "raft",
     "nodes": 3,
-    "traffic": {"clients": 1, "think": "200ms"},
+    "traffic": {"clients": 1, "think": "200ms", "keys": 10, "client": {"timeout": "500ms"}},
     "nemesis": {"mode": "safety", "budget": 6},
     "seeds": [3],  # it holds back the messages of a node at a time when there are none
     "checks": ["linearizable"],

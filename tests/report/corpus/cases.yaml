@@ -14,20 +14,20 @@ followers-pause: {protocol: raft, nodes: 3, faults: [{at: 1s, for: 1s, pause: fo
 majority-stays-down: {protocol: raft, nodes: 3, faults: [{at: 1s, crash: [n1, n2]}]}
 lossy-raft: {protocol: raft, nodes: 3, link: {loss: 5%}, duration: 4s}
 distant-raft:
-  {protocol: raft, nodes: 3, link: {latency: 150ms}, duration: 6s, traffic: {clients: 1, think: 1s}}
+  {protocol: raft, nodes: 3, link: {latency: 150ms}, duration: 6s, traffic: {clients: 1, think: 1s, keys: 10, client: {timeout: 500ms}, bursts: []}}
 raft-without-jitter:
   protocol: raft
   nodes: 3
   parameters: {election_timeout: 1s}
   duration: 6s
-  traffic: {clients: 1, think: 1s}
+  traffic: {clients: 1, think: 1s, keys: 10, client: {timeout: 500ms}, bursts: []}
 node-with-its-own-timeout:
   protocol: raft
   nodes: 3
   link: {latency: 100ms}
   node_parameters: {n1: {election_timeout: 150ms..200ms}}
   duration: 6s
-  traffic: {clients: 1, think: 1s}
+  traffic: {clients: 1, think: 1s, keys: 10, client: {timeout: 500ms}, bursts: []}
 unrelated-warning:
   protocol: raft
   nodes: 3
@@ -36,7 +36,7 @@ unrelated-warning:
 untested-bound:
   protocol: raft
   nodes: 3
-  traffic: {clients: 1, think: 100ms}
+  traffic: {clients: 1, think: 100ms, keys: 10, client: {timeout: 500ms}}
   faults: [{at: 1s, for: 1900ms, crash: n1}]
   duration: 2900ms
   checks: [replicated-log: {bound: 10s}]
@@ -63,7 +63,7 @@ phi-under-delay:
 
 rumor-spreads: {protocol: gossip, nodes: 10}
 rumor-on-a-ring: {protocol: gossip, nodes: 8, topology: ring}
-rumor-may-die-out: {protocol: gossip, nodes: 10, parameters: {k: 2}}
+rumor-may-die-out: {protocol: gossip, nodes: 10, parameters: {k: 2, mode: push}}
 rumor-crosses-a-partition:
   {protocol: gossip, nodes: 6, faults: [{at: 0s, for: 5s, partition: [[n1, n2], [n3, n4, n5, n6]]}]}
 

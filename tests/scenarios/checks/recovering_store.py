@@ -67,5 +67,7 @@ class Store:
 def scenario(traffic=(), checks=(), duration="2s", faults=(CRASH,), more=(), **parameters):
     load = {"clients": 2, "think": "100ms", "keys": 1, "mix": {"get": "50%", "put": "50%"}}
     raw = {"name": "store", "protocol": Store, "nodes": 1, "duration": duration}
-    raw |= {"parameters": parameters, "faults": list(faults), "traffic": load | dict(traffic)}
+    client = {"timeout": "500ms", "deadline": "5s", "backoff": {"base": "20ms", "cap": "1s"}}
+    load |= {**dict(traffic), "client": client | dict(traffic).get("client", {})}
+    raw |= {"parameters": parameters, "faults": list(faults), "traffic": load}
     return sb.load(raw | {"checks": ["linearizable", *checks]} | dict(more))

@@ -46,7 +46,7 @@ def publish_news(protocol, faults=(), duration="20s", earlier=("first",)):
         "duration": duration,
     }
     if protocol != "NumbersRumors":
-        scenario["parameters"] = {"k": None, "period": "200ms"}
+        scenario["parameters"] = {"mode": "push", "k": None, "period": "200ms"}
     return sb.run(scenario, seed=1)
 
 
@@ -82,7 +82,7 @@ class KeepsNews(RumorMongering):
 def test_may_lose_excuses_a_rumor_only_if_its_source_crashes_within_the_bound(at, verdict):
     scenario = {
         "protocol": KeepsNews,
-        "parameters": {"k": None, "period": "200ms", "mode": "push"},
+        "parameters": {"mode": "push", "k": None, "period": "200ms"},
         "nodes": 3,
         "workload": [
             {"at": "0s", "node": "n1", "invoke": "Publish", "with": {"rumor": "first"}},

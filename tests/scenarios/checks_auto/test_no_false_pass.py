@@ -122,7 +122,7 @@ def test_type_that_may_be_refused_need_not_succeed_on_every_key():
 
 @pytest.mark.parametrize(
     "sections",
-    [{}, {"topology": "ring"}, {"parameters": {"k": 3}, "nemesis": "auto"}],
+    [{}, {"topology": "ring"}, {"parameters": {"mode": "push", "k": 3}, "nemesis": "auto"}],
     ids=["derived bound", "unknown bound", "nemesis"],
 )
 def test_invented_rumor_is_violated(sections):

@@ -245,7 +245,7 @@ def test_guarantee_that_the_environment_rules_out_stays_left_out(protocol, secti
 @pytest.mark.parametrize(
     ("protocol", "sections", "check"),
     [
-        ("gossip", {"parameters": {"k": 6}}, "delivered-to-all"),
+        ("gossip", {"parameters": {"mode": "push", "k": 6}}, "delivered-to-all"),
         (
             "gossip",
             {"faults": [{"at": "1s", "partition": {"from": "n3", "to": "n2"}}]},

@@ -161,7 +161,7 @@ def test_a_class_without_defaults_gets_the_bundled_scenario():
     ("cls", "k", "mode"),
     [
         (own.Pulling, None, "pull"),
-        (own.OneContact, 1, "push"),
+        (own.OneContact, 1, "push-pull"),
     ],
 )
 def test_auto_keeps_the_default_of_the_class(cls, k, mode):

@@ -29,7 +29,7 @@ def test_auto_brought_a_load_and_parameters():
 
 
 def test_parameters_were_those_of_the_class():
-    assert stored("gossip").parameters == {"k": 2}
+    assert stored("gossip").parameters == {"mode": "push", "k": 2}
     calls = [{"at": "1s", "client": "c1", "server": "n2", "put": ["x", 1]}]
     assert stored("raft", traffic={"calls": calls}).parameters == {"forward": False}
 
@@ -44,7 +44,7 @@ def test_a_subclass_is_migrated_when_it_is_loaded_and_is_not_imported_before(tmp
     as_stored_by({"protocol": "stored_rumors:Mine"}, "1.3.0")
     assert "stored_rumors" not in sys.modules
     scenario = sb.load(path)
-    assert (scenario.parameters, scenario.workload) == ({"k": 2}, ())
+    assert (scenario.parameters, scenario.workload) == ({"mode": "push", "k": 2}, ())
 
 
 @pytest.mark.parametrize(

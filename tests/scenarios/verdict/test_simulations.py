@@ -29,7 +29,7 @@ FAILOVER = {
     "protocol": "raft",
     "nodes": 3,
     "duration": "1200ms",
-    "traffic": {"clients": 3, "think": "20ms", "client": {"timeout": "100ms"}},
+    "traffic": {"clients": 3, "think": "20ms", "keys": 10, "client": {"timeout": "100ms"}},
     "faults": [{"at": "600ms", "for": "300ms", "crash": "leader"}],
     "checks": ["linearizable", {"recovers": {"tolerates": "auto"}}],
 }

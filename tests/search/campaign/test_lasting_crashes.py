@@ -12,7 +12,7 @@ pytestmark = pytest.mark.moderate
 
 GOSSIP = {
     "protocol": "gossip",
-    "parameters": {"k": None, "period": "100ms"},
+    "parameters": {"mode": "push", "k": None, "period": "100ms"},
     "nodes": 3,
     "workload": [
         {"at": "0s", "every": "100ms", "times": 5, "node": "n1", "invoke": "Publish"}

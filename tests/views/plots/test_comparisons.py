@@ -12,7 +12,7 @@ pytestmark = pytest.mark.moderate
 
 RUMOR = {
     "protocol": "gossip",
-    "parameters": {"k": None, "period": "1s", "phase": "aligned"},
+    "parameters": {"mode": "push", "k": None, "period": "1s", "phase": "aligned"},
     "nodes": 8,
     "link": "10ms",
     "workload": [{"at": "500ms", "node": "n1", "invoke": "Publish", "with": {"rumor": "news"}}],

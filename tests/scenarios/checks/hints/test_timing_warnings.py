@@ -9,7 +9,7 @@ import splitbrain as sb
 RAFT = {
     "protocol": "raft",
     "nodes": 3,
-    "traffic": {"clients": 1, "think": "500ms"},
+    "traffic": {"clients": 1, "think": "500ms", "client": {"timeout": "500ms"}},
     "checks": ["replicated-log"],
     "metrics": ["elections"],
     "duration": "8s",
@@ -18,7 +18,7 @@ DISTANT_RAFT = {
     **RAFT,
     "parameters": {"election_timeout": "13s..26s", "heartbeat": "1s"},
     "link": "1300ms",
-    "traffic": {"clients": 1, "think": "1s", "from": "60s"},
+    "traffic": {"clients": 1, "think": "1s", "from": "60s", "client": {"timeout": "500ms"}},
     "duration": "100s",
 }
 WRITE = {"write": {"n2/x": 1, "n3/y": 1}}

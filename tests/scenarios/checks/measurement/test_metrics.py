@@ -82,7 +82,9 @@ def test_traffic_counts_the_messages_that_carry_each_rumor(mode) -> None:
 
 
 def test_live_residue_leaves_out_dead_nodes() -> None:
-    run = gossip_run(parameters={"k": None}, faults=[{"at": "500ms", "crash": ["n7", "n8"]}])
+    run = gossip_run(
+        parameters={"mode": "push", "k": None}, faults=[{"at": "500ms", "crash": ["n7", "n8"]}]
+    )
     found = run.metrics["gossip"]["a"]
     assert (found["residue"], found["live_residue"], found["live_nodes"]) == (0.25, 0, 6)
 

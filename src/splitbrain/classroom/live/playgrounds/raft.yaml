@@ -4,6 +4,8 @@ protocol: raft
 parameters: {election_timeout: [150ms, 300ms], heartbeat: 70ms, pre_vote: false, check_quorum: false}
 nodes: 5
 link: {latency: 20ms..25ms}
-traffic: {clients: 5, pinned: true, operations: 0, client: {timeout: 150ms, attempts: 1}}
+traffic:
+  {clients: 5, pinned: true, operations: 0, client: {timeout: 150ms, attempts: 1}, think: 0s,
+   keys: 10}
 checks: [replicated-log]
 duration: 3m

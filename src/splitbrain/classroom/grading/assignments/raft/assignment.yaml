@@ -24,7 +24,7 @@ may_skip:  # these concern snapshots, or the internals of the bundled server
 defaults:
   nodes: 3
   link: 2ms..10ms
-  traffic: {clients: 3, think: 150ms, keys: 2, from: 500ms, until: 6s, client: {timeout: 200ms, deadline: null, backoff: {cap: 100ms}}}
+  traffic: {clients: 3, think: 150ms, keys: 2, from: 500ms, until: 6s, client: {timeout: 200ms, deadline: null, backoff: {cap: 100ms, base: 20ms}}}
   checks:
     - replicated-log
     - always: {that: "splitbrain.classroom.grading.checks:votes_go_to_candidates"}
@@ -108,7 +108,7 @@ stages:
       - {title: A bare majority is left, faults: [{at: 1s, crash: leader}], seeds: [1]}
       - {title: A bare majority of five is left, nodes: 5, faults: [{at: 1s, crash: [n1, n2]}], seeds: [1]}
       - title: Many clients send at once
-        traffic: {clients: 6, think: 5ms, keys: 3, from: 500ms, until: 2s, client: {timeout: 200ms, deadline: null}}
+        traffic: {clients: 6, think: 5ms, keys: 3, from: 500ms, until: 2s, client: {timeout: 200ms, deadline: null, backoff: {base: 20ms, cap: 1s}}}
         duration: 5s
         seeds: [1]
   - name: partitions
@@ -155,7 +155,7 @@ stages:
         faults: [{at: 0s, until: 2s, partition: [[n3]]}, {at: 2s, crash: n2}]
       - title: A follower has a long conflicting log, and its new leader a long one of its own
         node_parameters: {n1: {election_timeout: 100ms..120ms}}
-        traffic: {clients: 6, think: 200ms, keys: 3, from: 500ms, until: 6s, client: {timeout: 50ms, deadline: null, backoff: {cap: 50ms}}}
+        traffic: {clients: 6, think: 200ms, keys: 3, from: 500ms, until: 6s, client: {timeout: 50ms, deadline: null, backoff: {cap: 50ms, base: 20ms}}}
         faults:
           - {at: 1s, until: 2500ms, partition: [[n1, c1, c2, c3], [n2, n3, c4, c5, c6]]}
           - {at: 2500ms, crash: n2}
@@ -186,7 +186,7 @@ stages:
         link: 1ms
         parameters: {heartbeat: 10ms}
         node_parameters: {n1: {election_timeout: 100ms..120ms}}
-        traffic: {clients: 150, operations: 2, think: 1s, from: 500ms, client: {timeout: 100ms, deadline: 400ms, attempts: 3}}
+        traffic: {clients: 150, operations: 2, think: 1s, from: 500ms, client: {timeout: 100ms, deadline: 400ms, attempts: 3, backoff: {base: 20ms, cap: 1s}}, keys: 10}
         faults:
           - {at: 0s, until: 2s, partition: [[n3]]}
           - {at: 1400ms, crash: n2}
@@ -266,18 +266,18 @@ stages:
     title: Apply a retried command once
     points: 10
     scenarios:
-      - traffic: {clients: 3, think: 150ms, machine: counter, from: 500ms, until: 6s, client: {timeout: 200ms, deadline: null, backoff: {cap: 100ms}}}
+      - traffic: {clients: 3, think: 150ms, machine: counter, from: 500ms, until: 6s, client: {timeout: 200ms, deadline: null, backoff: {cap: 100ms, base: 20ms}}, keys: 10}
         faults:
           - {at: 1s, for: 2s, partition: {from: [n1, n2, n3], to: [c1, c2]}, optional: true}
           - {at: 2s, for: 1s, crash: leader}
       - title: All servers restart before the retries, and old requests arrive again
-        traffic: {clients: 3, think: 150ms, machine: counter, from: 500ms, until: 6s, client: {timeout: 200ms, deadline: null, backoff: {cap: 100ms}}}
+        traffic: {clients: 3, think: 150ms, machine: counter, from: 500ms, until: 6s, client: {timeout: 200ms, deadline: null, backoff: {cap: 100ms, base: 20ms}}, keys: 10}
         faults:
           - {at: 1s, until: 2s, partition: {from: [n1, n2, n3], to: [c1, c2]}, optional: true}
           - {at: 1500ms, for: 100ms, crash: all}
           - {at: 500ms, until: 3s, link: [c1, c2, c3], duplicate: 50%, duplicate_by: 1s, optional: true}
       - title: Clients give up on requests that are lost or late
-        traffic: {clients: 2, think: 100ms, machine: counter, from: 500ms, until: 7s, client: {timeout: 100ms, deadline: 300ms}}
+        traffic: {clients: 2, think: 100ms, machine: counter, from: 500ms, until: 7s, client: {timeout: 100ms, deadline: 300ms, backoff: {base: 20ms, cap: 1s}}, keys: 10}
         faults:
           - {at: 1s, until: 2s, partition: [[n1, n2, n3, c2], [c1]]}
           - {at: 1s, until: 2s, link: c2, reorder: 50%, reorder_by: 800ms, optional: true}
@@ -293,7 +293,7 @@ stages:
           think: 50ms
           keys: 2
           until: 5s
-          client: {timeout: 100ms, deadline: null, backoff: {cap: 100ms}}
+          client: {timeout: 100ms, deadline: null, backoff: {cap: 100ms, base: 20ms}}
           also: [{at: 5100ms, client: c1, put: [k1, last]}, {at: 5200ms, client: c1, get: k1}]
         nemesis: {mode: liveness, stop: 5s, max_down: 5, intensity: 100%, budget: 60,
                   kinds: [crash, crash_loop, pause, slow, clock_offset, partition, link, hold, disk]}
