@@ -10,6 +10,7 @@ from splitbrain.protocols.values import MS
 from splitbrain.scenarios.nemesis_auto.load import Load, up_to
 from splitbrain.scenarios.nemesis_auto.setup import Setup
 from splitbrain.scenarios.process.class_loading import invariant_of
+from splitbrain.scenarios.process.profiles import chosen_traffic
 from splitbrain.scenarios.reading.environments import any_overlap
 from splitbrain.scenarios.runs.fitting_record import fitting_of
 from splitbrain.scenarios.traffic.client_nodes import NodeTraffic
@@ -40,7 +41,8 @@ def varied_clients(setup: Setup, load: Load, pace_us: int) -> Load:
 
 
 def _closed_loop(setup: Setup, traffic: Traffic, pace_us: int) -> dict[str, Any]:
-    scenario, draw, written = setup.scenario, setup.draw, setup.scenario.raw["traffic"]
+    scenario, draw = setup.scenario, setup.draw
+    written = chosen_traffic(scenario.raw, scenario.right)
     # A client that times out on a paused leader moves to another node. Only one that was idle
     # throughout the failover asks the old leader after the new one has changed the answer. So many
     # clients on one key then think for about as long as a pause lasts, and time out sooner.

@@ -9,7 +9,7 @@ from typing import Any
 from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.nemesis_auto.pilot import SCALES_PER_RUN, run_pilot
 from splitbrain.scenarios.process.client_settings import NO_TRAFFIC
-from splitbrain.scenarios.process.profiles import profile_of_kinds, without_defaults
+from splitbrain.scenarios.process.profiles import plain_sections, profile_of_kinds, without_defaults
 from splitbrain.scenarios.reading.faults import FaultContext
 from splitbrain.sim.faults.repetition import repetition_keys
 from splitbrain.sim.validation import FieldError
@@ -56,6 +56,7 @@ class MachineSetup:
             raise FieldError(bare.protocol, allowed, path=("scenario", "protocol"), hint=hint)
         if profile.activity_key == "traffic" and raw.get("traffic") != NO_TRAFFIC:
             raw["traffic"] = {**_NO_LOAD, **(raw.get("traffic") or {})}
+            raw |= plain_sections(raw, bare.right)  # the clients of `live`, and of the stored run
         completed = load(raw).raw
         # `without_defaults` knows a class only by its name, which `completed` has.
         kept = ("protocol", "nodes", "parameters")
