@@ -63,6 +63,7 @@ class Check:
         watch_keys: The keys of ``watch`` that give it a command's input, if it has no contract.
         needs_whole_run: Whether it could fail just because the run is unfinished.
         depends_on_timing: Whether it does so even without a bound. Regression tests leave it out.
+        needs_reliable_links: Whether no timeout can meet it while messages are lost for ever.
         early_end: When a run with ``ends_early`` may stop, if the check holds: in the first calm
             after the faults, or only after the load as well.
     """
@@ -82,6 +83,7 @@ class Check:
     watch_keys: tuple[str, ...] = ()
     needs_whole_run: bool = False
     depends_on_timing: bool = False
+    needs_reliable_links: bool = False
     early_end: Literal["never", "in a calm", "after the load"] = "never"
 
 

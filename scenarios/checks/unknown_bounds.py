@@ -25,7 +25,11 @@ from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.definition import Checker, Parameters
 from splitbrain.scenarios.checks.detectors import without_bound
 from splitbrain.scenarios.checks.detectors.failure_detectors import per_detector
-from splitbrain.scenarios.checks.disconnections import describe_bad_luck, describe_disconnection
+from splitbrain.scenarios.checks.disconnections import (
+    describe_bad_luck,
+    describe_disconnection,
+    describe_unpromised_state,
+)
 from splitbrain.scenarios.checks.dissemination.rumors import unlearned_publications
 from splitbrain.scenarios.checks.inputs.checker_inputs import down_times, rumor_arrivals
 from splitbrain.scenarios.checks.inputs.deadlines import awaited_faults, stable_from
@@ -54,6 +58,8 @@ UNMET = Obligation("seen-to-hold", "guarantees without a time bound")
 NOT_OWED = Obligation("connected-core", "guarantees without a time bound")
 SLOW_RECOVERY = "slow_recovery"
 """The fact of a pass that says how long it took, if that was unusually long."""
+SLOW_RECOVERY_US = "slow_recovery_us"
+"""The same time as a number."""
 _FINAL_SHARE = 4
 _OF_FINAL_STATE = ("converged", "finally")  # otherwise their deadline is the planned end
 
@@ -224,6 +230,7 @@ def as_owed(run: RunResult, spec: CheckSpec, name: str, result: Result) -> Resul
         return Evidence().lacks(NOT_OWED, f"{name} cannot be met: {why}")
     if _is_overdue(run):
         why = describe_bad_luck(run, spec.id) or describe_endless_caller(run, name)
+        why = why or describe_unpromised_state(run, spec.id, result)
         return Evidence().lacks(NOT_OWED, f"{name} was not met: {why}") if why else result
     why = f"{name} had yet to be met when the run ended"
     if run.calm is not None and run.calm.unawaited:
@@ -242,6 +249,11 @@ def _with_time_taken(run: RunResult, spec: CheckSpec, name: str, result: Ok) -> 
         took_us = met_us - origin_us(run, spec.id, spec.parameters)
     if not isinstance(took_us, int) or took_us <= USUAL_SCALES * time_scale_us(run):
         return result
+    note = describe_slow_recovery(name, took_us)
+    return replace(result, evidence={**facts, SLOW_RECOVERY: note, SLOW_RECOVERY_US: took_us})
+
+
+def describe_slow_recovery(check: str, took_us: int) -> str:
+    """Say how long a check without a bound took to be met."""
     took = format_seconds(took_us // MS * MS)
-    note = f"{name} took {took} to be met; a `bound` would limit that time"
-    return replace(result, evidence={**facts, SLOW_RECOVERY: note})
+    return f"{check} took {took} to be met; a `bound` would limit that time"

@@ -15,6 +15,7 @@ from splitbrain.scenarios.migrations.fault_defaults import (
     write_out_nemesis_kinds,
 )
 from splitbrain.scenarios.migrations.fixed_durations import write_out_durations
+from splitbrain.scenarios.migrations.former_calm import write_out_calm_endings
 from splitbrain.scenarios.migrations.former_meanings import write_out_meanings
 from splitbrain.scenarios.migrations.live_view import write_out_live_view
 from splitbrain.scenarios.migrations.loopback import write_out_spared_loopback
@@ -47,4 +48,5 @@ STEPS: tuple[Step, ...] = (
     Step(until=(1, 3), apply=write_out_live_view),
     Step(until=(1, 3), apply=write_out_usual_commands),
     Step(until=(2, 0), apply=write_out_time_units),
+    Step(until=(2, 0), apply=write_out_calm_endings),
 )

@@ -13,7 +13,7 @@ from splitbrain.scenarios.reading.setting_paths import without_alias
 # A heading names the seed, the seeded bug and the drawn settings in any case.
 _NOT_SETTINGS = (
     *("name", "title", "text", "seeds", "mistake", "metrics"),
-    *("draw", "drawn", "fitted", "ends_early", "episodes"),
+    *("draw", "drawn", "fitted", "ends_early", "ends_in_calm", "episodes"),
 )
 _WRITTEN_BY_AUTO = ("faults", "duration", "traffic", "workload", "clocks", "time_scale")
 

@@ -51,6 +51,9 @@ SCENARIO = {
     "Default: true under `nemesis: auto`, unless you list `faults`.",
     "ends_early": "Whether a run of a replicated log may end once every check is decided, if none "
     "has a bound. Default: false, but true for Raft under `nemesis: auto` without a `duration`.",
+    "ends_in_calm": "What the calm ends, although it has no end: `loss` for the `loss` and `burst` "
+    "of all links, and `faults` for the listed losses, delays, slowdowns and clock errors. "
+    "Default: `[]`, but `[loss]` in a seed that has drawn its loss.",
 }
 
 LINK = {

@@ -29,6 +29,7 @@ from splitbrain.scenarios.process.plugins import PATH_SCHEMA
 from splitbrain.scenarios.process.registry import PROTOCOLS
 from splitbrain.scenarios.process.seeded_bugs import SEEDED_BUGS
 from splitbrain.scenarios.reading import key_descriptions as descriptions
+from splitbrain.scenarios.reading.calm_endings import ENDINGS
 from splitbrain.scenarios.reading.detector_parameters import bare_names
 from splitbrain.scenarios.reading.draw_syntax import (
     AIMED_ENTRIES,
@@ -205,6 +206,7 @@ def _keys() -> dict[str, Schema]:
         ),
         "episodes": {"type": "boolean"},
         "ends_early": {"type": "boolean"},
+        "ends_in_calm": _list({"enum": [*ENDINGS]}),
     }
     nullable = {key: form if key == "protocol" else _any(form, _NULL) for key, form in keys.items()}
     return described(nullable, descriptions.SCENARIO)

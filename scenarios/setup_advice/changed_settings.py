@@ -11,8 +11,9 @@ from collections.abc import Mapping
 from typing import Any
 
 from splitbrain._runtime.text import join_first
+from splitbrain.scenarios.checks_auto.lossy_examples import checks_under_loss
 from splitbrain.scenarios.loader import bundled_original as bundled_original
-from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.model import Scenario, listed_checks
 from splitbrain.scenarios.reading.differences import differences_from
 from splitbrain.scenarios.reading.overrides import format_assignment
 
@@ -26,7 +27,12 @@ def changed_settings(raw: Mapping[str, Any]) -> dict[str, Any]:
     The result is empty if there is no original. It leaves out what the seed has drawn.
     """
     original = bundled_original(raw)
-    return {} if original is None else differences_from(original, raw)
+    if original is None:
+        return {}
+    listed = listed_checks(original.written)
+    if raw.get("checks") in (listed, checks_under_loss(listed)):  # the loader chooses between these
+        raw = {**raw, "checks": original.raw.get("checks")}
+    return differences_from(original, raw)
 
 
 def describe_changed_settings(raw: Mapping[str, Any]) -> str:

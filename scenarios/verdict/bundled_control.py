@@ -2,29 +2,39 @@
 
 Suppose that a subclass of Raft has elected no leader by the end of a long calm. That may be its own
 bug, or the links may be too slow for any Raft. So the violation stands only if the bundled class
-meets the check under the same faults. Otherwise the check is inconclusive. The bundled class is its
-own control, and so is never violated in this way.
+meets the check under the same faults. Otherwise the check is inconclusive.
+
+If the bundled class itself misses the check, there is nothing to compare it with. Under settings
+and faults that the user wrote, that is a *plain miss*: the user has asked whether they work, and
+they do not. In a drawn environment, nobody has asked that, and the check is inconclusive.
 
 A broken safety property needs no control, and neither does a bound that the scenario writes.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from functools import cache, partial
 from typing import Self
 
 from splitbrain._runtime.bundled_classes import is_bundled_protocol
+from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain._runtime.text import join_with_and
+from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.check_names import CheckName
-from splitbrain.scenarios.checks.disconnections import remedy_for_links
+from splitbrain.scenarios.checks.disconnections import ENDLESS_LOSS, remedy_for_links
+from splitbrain.scenarios.checks.hints.timing_warnings import timing_warnings
+from splitbrain.scenarios.checks.inputs.connectivity import is_steady_loss
+from splitbrain.scenarios.checks.inputs.lasting_conditions import kept_faults, loses_for_ever
 from splitbrain.scenarios.checks.inputs.rerun_scope import scope_of
 from splitbrain.scenarios.checks.recovery import recovers
 from splitbrain.scenarios.checks.recovery.service_limits import exceeded_limit, has_bundled_class
 from splitbrain.scenarios.model import CheckSpec, Scenario
 from splitbrain.scenarios.process.class_loading import invariant_of
 from splitbrain.scenarios.process.class_under_test import under_test
+from splitbrain.scenarios.reading.calm_endings import endings_of_listed
+from splitbrain.scenarios.runs.fault_entries import name_fault
 from splitbrain.scenarios.runs.fitting_record import FAIR_BOUND, fitting_of
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.verdict.conclusion import check_with
@@ -41,6 +51,7 @@ from splitbrain.scenarios.verdict.transaction_probe import TransactionProbe
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Ok, Result, Unknown, Violated
 
+_PLAIN_MISS = "the class is the bundled one, so look for the cause in the settings and faults"
 _check = partial(check_with, (RecoveryProbe, RelapseProbe, TransactionProbe))
 
 
@@ -82,6 +93,10 @@ class BundledControl(Experiment):
                 run.checks = [(one, doubt if one == name else old) for one, old in run.checks]
         if reasons:
             return Outcome(". ".join(reasons), details=standing)
+        if not _is_changed(run.scenario):
+            causes = (cause for spec in specs for cause in _causes(run, spec))
+            text = "; ".join([_PLAIN_MISS, *dict.fromkeys(causes)])
+            return Outcome(text, details=standing, remarks=(Remark(text, Kind.PREMISE),))
         return Outcome(f"the scenario allows {join_with_and([*self.missed])}", details=standing)
 
 
@@ -93,7 +108,9 @@ def _doubt(
     assert isinstance(violation, Violated)
     relays = remedy_for_links(run) if spec.id == "eventual-leader" else ""
     fact = "; ".join(filter(None, (violation.happened, _why_unbounded(run, spec), relays)))
-    if not any(under_test(cls).is_changed for cls in run.scenario.kinds.classes):
+    if not _is_changed(run.scenario):
+        if _is_plain_miss(run, spec):
+            return None
         why = f"the bundled class does not meet {name} under these settings: {fact}"
         return Evidence().lacks(FAIR_BOUND, why)
     answer, seed = control()
@@ -107,6 +124,35 @@ def _doubt(
     return Evidence().lacks(FAIR_BOUND, f"{why} (seed {seed}): {fact}")
 
 
+def _is_changed(scenario: Scenario) -> bool:
+    return any(under_test(cls).is_changed for cls in scenario.kinds.classes)
+
+
+def _is_plain_miss(run: RunResult, spec: CheckSpec) -> bool:
+    """Return whether the bundled class's miss follows from what the user wrote, not from luck."""
+    scenario = run.scenario
+    is_drawn = scenario.nemesis is not None or scenario.from_auto_nemesis or "drawn" in scenario.raw
+    is_generated = scenario.has_generated_faults or any(fault.supposed for fault in run.plan)
+    if is_drawn or is_generated or fitting_of(scenario) is not None:
+        return False
+    # Under loss, a retransmission gets through in the end, but no deadline is sure to see that.
+    return BUNDLED_CHECKS[spec.id].needs_reliable_links or not loses_for_ever(run)
+
+
+def _causes(run: RunResult, spec: CheckSpec) -> Iterator[str]:
+    """Name the settings behind a plain miss, unless a warning about the run's timing does."""
+    if spec.id == "eventual-leader" and (relays := remedy_for_links(run)):
+        yield relays
+    if loses_for_ever(run):
+        yield ENDLESS_LOSS
+    if timing_warnings(run):
+        return
+    if why := _why_unbounded(run, spec):
+        yield why
+    if slowing := [name_fault(one) for one in kept_faults(run) if not is_steady_loss(one)]:
+        yield f"nothing ends {join_with_and([*dict.fromkeys(slowing)])}"
+
+
 def _ask_bundled(run: RunResult, spec: CheckSpec, simulator: Simulator) -> Finding:
     """Find out whether the bundled class meets a check under the faults of ``run``."""
 
@@ -115,7 +161,10 @@ def _ask_bundled(run: RunResult, spec: CheckSpec, simulator: Simulator) -> Findi
 
     # An implicit `recovers` comes with any other check.
     checks = (spec,) if spec in run.scenario.checks else run.scenario.checks
-    same = replace(run.scenario, faults=run.initial_plan, nemesis=None, checks=checks)
+    endings = endings_of_listed(run.scenario, run.initial_plan)
+    same = replace(
+        run.scenario, faults=run.initial_plan, nemesis=None, checks=checks, ends_in_calm=endings
+    )
     return ask_control(same, meets, run.seed)
 
 

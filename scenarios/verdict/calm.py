@@ -2,8 +2,9 @@
 
 Suppose that all servers of a Raft restart at 3 s, and that none leads when the run is to end at
 5 s. The class may be broken, or it may wait for five seconds by design. Nobody has written a bound,
-so we go on, and give it every chance: messages are no longer lost, the workload is over, and each
-client keeps asking until it is served, and then stops. Nodes that are down for good stay down.
+so we go on, and give it every chance: no new fault begins, the workload is over, and each client
+keeps asking until it is served, and then stops. What the user wrote without an end stays in force,
+be it a crash, a delay or the loss of a link. A drawn loss ends, as ``ends_in_calm`` says.
 
 If a leader emerges at 8 s and lasts for ten time scales, the calm ends there and the run holds.
 Otherwise it lasts for `calm_length_us`, and only what is unmet then is violated. The idea is that
@@ -24,10 +25,10 @@ from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain._runtime.text import join_with_and
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.check_names import CheckName
-from splitbrain.scenarios.checks.detectors.without_bound import has_lasting_loss
 from splitbrain.scenarios.checks.evaluation import evaluate_checks
 from splitbrain.scenarios.checks.inputs.deadlines import NamedResults, stable_from
 from splitbrain.scenarios.checks.inputs.failed_operations import has_succeeded
+from splitbrain.scenarios.checks.inputs.lasting_conditions import is_eased_by_calm
 from splitbrain.scenarios.checks.recovery import recovers
 from splitbrain.scenarios.checks.stores import progress
 from splitbrain.scenarios.checks.time_scale import calm_length_us, time_scale_us
@@ -68,8 +69,7 @@ class Calm(Experiment):
         """Return the calm if nothing is violated, and some obligation is still open."""
         if is_violated(run) or not (unmet := _unmet_checks(run)):
             return None
-        eases = has_lasting_loss(run) or any(fault.is_background for fault in run.plan)
-        return cls(unmet, run.end_us, eases)
+        return cls(unmet, run.end_us, is_eased_by_calm(run))
 
     def perform(self, run: RunResult, simulator: Simulator) -> Outcome:
         """Continue the run, or a copy if it has been closed, and check it again."""

@@ -10,6 +10,8 @@ from splitbrain._runtime.remarks import Remark
 from splitbrain.scenarios.checks.consensus.dropped_logs import withdraw_if_log_was_dropped
 from splitbrain.scenarios.checks.evaluation import evaluate_checks
 from splitbrain.scenarios.checks.inputs.rerun_scope import scope_of
+from splitbrain.scenarios.checks.recovery import recovers
+from splitbrain.scenarios.checks.unknown_bounds import SLOW_RECOVERY_US
 from splitbrain.scenarios.checks.violation_kinds import error_as_violation
 from splitbrain.scenarios.runs.caveats import Caveat
 from splitbrain.scenarios.runs.result import RunResult
@@ -23,7 +25,7 @@ from splitbrain.scenarios.verdict.experiment import (
 )
 from splitbrain.scenarios.verdict.notes import Notes
 from splitbrain.scenarios.verdict.simulator import Simulator
-from splitbrain.sim.check.result import Result
+from splitbrain.sim.check.result import Ok, Result
 from splitbrain.sim.cluster import Cluster
 
 
@@ -80,6 +82,16 @@ class Conclusion:
     def on_early_timers(self) -> str:
         """The note that says that the violation needs an early timer, or ""."""
         return Notes(self.run, self.outcomes).on_early_timers
+
+    @property
+    def slowest_recovery(self) -> tuple[str, int] | None:
+        """The check that took longest to be met and its time (µs), if that was unusually long."""
+        times_us = [(recovers.NAME, outcome.slow_us) for outcome in self.outcomes.values()]
+        for name, result in self.checks:
+            took_us = result.facts().get(SLOW_RECOVERY_US) if isinstance(result, Ok) else None
+            if isinstance(took_us, int):
+                times_us.append((name, took_us))
+        return max((one for one in times_us if one[1]), key=lambda one: one[1], default=None)
 
     @property
     def has_recovered(self) -> bool:

@@ -39,6 +39,7 @@ class Outcome:
         is_extended: Whether the finding comes from a longer run.
         remarks: What a report says about it, such as the parts of the ``caveat`` with remedies.
         details: A finding for each type of operation, or each subject, that was examined.
+        slow_us: How long the service took to come back, if that was unusually long.
     """
 
     text: str
@@ -48,6 +49,7 @@ class Outcome:
     is_extended: bool = False
     remarks: tuple[Remark, ...] = field(default=(), kw_only=True)
     details: Mapping[object, str] = field(default_factory=dict)
+    slow_us: int = field(default=0, kw_only=True)
 
 
 NOT_OWED = Outcome("the run does not call for it", "not-owed")

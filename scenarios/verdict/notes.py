@@ -128,8 +128,9 @@ class Notes:
         return [*self._on_calm(), *self._on_service(only_caveats)]
 
     def _on_calm(self) -> Iterator[_Note]:
-        """Say why the run is longer than planned, and what took unusually long."""
-        for remark in self._outcomes.get("calm", NOT_OWED).remarks:
+        """Say why the run is longer than planned, what took unusually long, and what never came."""
+        calm, control = (self._outcomes.get(name, NOT_OWED) for name in ("calm", "control"))
+        for remark in (*calm.remarks, *control.remarks):
             yield _Note(remark.reason, kind=remark.kind)
         for text in notes_in_facts((result for _, result in self._run.checks), SLOW_RECOVERY):
             yield _Note(text, kind=Kind.OUTCOME)

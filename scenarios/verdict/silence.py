@@ -32,7 +32,7 @@ from splitbrain._runtime.bundled_classes import is_bundled_protocol
 from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.advised_results import relaxation, with_relaxation
-from splitbrain.scenarios.checks.inputs.connectivity import lasting_records
+from splitbrain.scenarios.checks.inputs.connectivity import is_steady_loss, lasting_records
 from splitbrain.scenarios.checks.inputs.failed_operations import has_succeeded
 from splitbrain.scenarios.checks.inputs.rerun_scope import scope_of
 from splitbrain.scenarios.checks.inputs.unanswered_calls import (
@@ -58,7 +58,13 @@ from splitbrain.scenarios.verdict.control import (
     without_control,
 )
 from splitbrain.scenarios.verdict.experiment import NEVER_EXTENDED, Experiment, Outcome, is_violated
-from splitbrain.scenarios.verdict.simulator import Simulation, Simulator, advance, without_checks
+from splitbrain.scenarios.verdict.simulator import (
+    Simulation,
+    Simulator,
+    advance,
+    ease,
+    without_checks,
+)
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Result
 from splitbrain.sim.cluster import OperationRecord
@@ -371,12 +377,14 @@ def _at_running_nodes(run: RunResult, calls: Calls) -> Calls:
 
 
 def _calm_down(simulation: Simulation) -> None:
-    """End the load and the background faults, and simulate until the other faults are over."""
+    """End the load and all loss, and simulate until the other faults are over."""
     cluster = simulation.cluster
     for loop in cluster.get_or_create_shared_state(ClientLoops).loops.values():
         loop.remaining = 0
     simulation.stop_faults_and_invariants()
-    simulation.end_background_faults()
+    ease(simulation)
+    cluster.network.stop_losing_messages()
+    simulation.end_background_faults(lambda usage: is_steady_loss(usage.fault))
     ends_us = (record.over_us or 0 for record in simulation.result().fault_records)
     cluster.run_until(max([cluster.now, *ends_us]) + 1)
 

@@ -19,6 +19,7 @@ from splitbrain.scenarios.verdict.last_calls import ask_until_served
 from splitbrain.scenarios.verdict.snapshots import turn_into_snapshot
 from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.faults.plan import Plan
+from splitbrain.sim.faults.usage import Usage
 
 Probing = Literal["copy", "in-place", "snapshot", "never"]
 """Which run a caller allows to be extended; see ``run_scenario``."""
@@ -38,7 +39,7 @@ class Simulation(Protocol):
     def finish_startup(self) -> None: ...
     def stop_faults(self) -> None: ...
     def stop_faults_and_invariants(self) -> None: ...
-    def end_background_faults(self) -> None: ...
+    def end_background_faults(self, selects: Callable[[Usage], bool]) -> None: ...
     def result(self) -> RunResult: ...
     def close(self, result: RunResult) -> None: ...
 
@@ -210,10 +211,20 @@ def advance(simulation: Simulation, until_us: int, calm: CalmPeriod | None = Non
 
 
 def begin_calm(simulation: Simulation) -> None:
-    """End the faults that can be ended, and the load. This does not depend on the checks."""
+    """End the triggers, what was generated, and the load. This does not depend on the checks."""
     simulation.stop_faults()
-    simulation.end_background_faults()
+    ease(simulation)
     ask_until_served(simulation.cluster)
+
+
+def ease(simulation: Simulation) -> None:
+    """End those of the lasting losses, delays and slowdowns that the calm ends."""
+    scenario = simulation.scenario
+    if "loss" in scenario.ends_in_calm:
+        simulation.cluster.network.stop_losing_messages()
+    simulation.end_background_faults(
+        lambda usage: scenario.is_ended_by_calm(usage.fault, usage.is_injected)
+    )
 
 
 def _copy_findings(run: RunResult, copy: RunResult) -> None:

@@ -10,6 +10,7 @@ from splitbrain._runtime.text import join_first, join_with_and
 from splitbrain.scenarios.checks.advised_results import relaxation, with_problem, with_relaxation
 from splitbrain.scenarios.checks.hints.timing_warnings import vote_warnings
 from splitbrain.scenarios.checks.inputs.failed_operations import describe_failures
+from splitbrain.scenarios.checks.inputs.lasting_conditions import keeps_link_loss, kept_faults
 from splitbrain.scenarios.checks.recovery import recovers
 from splitbrain.scenarios.checks.recovery.recovery_period import TOLERATE_NONE
 from splitbrain.scenarios.checks.transactions.owed_transactions import (
@@ -37,10 +38,24 @@ _OPT_OUT = relaxation("that is correct", TOLERATE_NONE)
 def describe_longer_run(run: RunResult) -> str:
     """Name a run's extension by what it has left out, since it may not commit with that."""
     faults = (record.fault for record in run.fault_records)
-    left_out = [name_fault(fault) for fault in faults if fault.is_background]
-    if run.scenario.has_lossy_links:
+    kept = kept_faults(run)
+    left_out = [name_fault(fault) for fault in faults if fault.is_background and fault not in kept]
+    if run.scenario.has_lossy_links and not keeps_link_loss(run.scenario):
         left_out.insert(0, "loss")
     return f"a longer run without {join_with_and(left_out)}" if left_out else "a longer run"
+
+
+def report_eased_commits(run: RunResult, attempts: Sequence[OperationRecord]) -> Result:
+    """Return the result for a transaction that commits only once the lasting faults are lifted."""
+    lasting = [*dict.fromkeys(map(name_fault, kept_faults(run)))]
+    if keeps_link_loss(run.scenario):
+        lasting.insert(0, "the links' loss")
+    why = (
+        f"in a longer run, {attempts[-1].node} commits a transaction only without "
+        f"{join_with_and(lasting)}: {recovers.describe_calls(run, attempts)}. Give the faults a "
+        "length with `for`, end the loss with `loss_until`, or raise the timeouts"
+    )
+    return Evidence().undecided(SERVICE_RESUMES, why)
 
 
 def report_failed_commit(

@@ -40,6 +40,7 @@ from splitbrain.protocols.values import MINUTE, MS, NodeId
 from splitbrain.scenarios.checks.evaluation import evaluate_check
 from splitbrain.scenarios.checks.inputs.connectivity import lasting_records
 from splitbrain.scenarios.checks.inputs.failed_operations import has_succeeded
+from splitbrain.scenarios.checks.inputs.lasting_conditions import keeps_link_loss, kept_faults
 from splitbrain.scenarios.checks.recovery import recovers
 from splitbrain.scenarios.checks.recovery.tolerance import demands_commits
 from splitbrain.scenarios.checks.transactions.commit import SUCCESSES, is_read_back
@@ -58,7 +59,13 @@ from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.verdict import transaction_findings as findings
 from splitbrain.scenarios.verdict.control import completed, repeat, run_control, seeds_from
 from splitbrain.scenarios.verdict.experiment import NEVER_EXTENDED, Experiment, Outcome, is_violated
-from splitbrain.scenarios.verdict.simulator import Simulation, Simulator, Target, without_checks
+from splitbrain.scenarios.verdict.simulator import (
+    Simulation,
+    Simulator,
+    Target,
+    ease,
+    without_checks,
+)
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.cluster import Cluster, OperationRecord
 from splitbrain.sim.cluster.node import RunError
@@ -116,6 +123,7 @@ class TransactionProbe(Experiment):
         self._extension = _Extension(0, "", 0, [], None)
         self._is_continued = False  # whether the run itself is being extended, and not a copy
         self._is_read_wrong = False
+        self._keeps_conditions = False  # whether the user's lasting losses and delays stay in force
 
     @cached_property
     def _timeouts_us(self) -> int:
@@ -166,8 +174,26 @@ class TransactionProbe(Experiment):
             if not self._commits_in_new_clusters(failed.node, failed.call, simulator):
                 return self._record_failed_control(failed, simulator)
         if extension.has_committed_all and extension.resend is None:
-            return self._record_pass(extension)
+            return self._confirm_pass(extension, simulator)
         return self._show_violation(simulator, is_read_wrong=False)
+
+    def _confirm_pass(self, eased: _Extension, simulator: Simulator) -> Outcome:
+        """Try again under the losses and delays that the user wrote, which ``eased`` has lifted.
+
+        They may abort any number of transactions of a correct class, so they never convict it.
+        """
+        first = self.first
+        if not (eased.commits and (keeps_link_loss(first.scenario) or kept_faults(first))):
+            return self._record_pass(eased)
+        self._keeps_conditions, self._merges = True, False
+        simulator.extend(first, self, "bare-copy")
+        if self._extension.error is not None:
+            return self._show_violation(simulator, is_read_wrong=False)
+        if not self._extension.failures:
+            return self._record_pass(eased)
+        result = findings.report_eased_commits(first, self._extension.failures)
+        recovers.set_result(first, result)
+        return Outcome(result.why)
 
     def skip(self, why: str) -> Outcome:
         """Return the caveat. No later run will read back what real processes have committed."""
@@ -224,7 +250,10 @@ class TransactionProbe(Experiment):
     def _try_transactions(self, run: Simulation) -> _Extension:
         cluster = run.cluster
         run.stop_faults_and_invariants()
-        run.end_background_faults()
+        if self._keeps_conditions:
+            ease(run)
+        else:
+            _end_all_conditions(run)
         ends_us = (record.over_us or 0 for record in run.result().fault_records)
         calm_us = max([cluster.now, *ends_us])
 
@@ -246,7 +275,7 @@ class TransactionProbe(Experiment):
         return _Extension(calm_us, excused, commits, [], None, resend)
 
     def _await_quiescence(self, run: RunResult) -> Resend | None:
-        if not self._reads_back or lasting_records(run):
+        if not self._reads_back or self._keeps_conditions or lasting_records(run):
             return None
         return await_quiescence(run, _TIMEOUTS_IN_SILENCE * self._timeouts_us, self._bound_us)
 
@@ -320,7 +349,7 @@ class TransactionProbe(Experiment):
             try:
                 cluster.start()
                 run.finish_startup()
-                run.end_background_faults()
+                _end_all_conditions(run)
                 call = cluster.history[cluster.invoke(node, transaction)]
                 self._await_outcome(cluster, call)
             except RunError as error:
@@ -390,6 +419,11 @@ class TransactionProbe(Experiment):
         call: Any = failed.call
         writing = owed.transaction_for(Demand(failed.node, call.read))
         return writing is None or not self._commits_in_new_clusters(failed.node, writing, simulator)
+
+
+def _end_all_conditions(run: Simulation) -> None:
+    run.cluster.network.stop_losing_messages()
+    run.end_background_faults(lambda usage: True)
 
 
 def _has_committed(run: RunResult) -> bool:

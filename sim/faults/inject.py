@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Any
@@ -59,7 +59,7 @@ class Injector:
             self.node_effects.fault_starters_by_type() | self._network.fault_starters_by_type()
         )
         self._ranks = len(plan)  # number of faults scheduled so far, including replaced ones
-        self._background_undos: list[Undo] = []
+        self._background_undos: list[tuple[Usage, Undo]] = []
         self._open_ends: dict[int, tuple[int, Undo]] = {}  # ordering key and undo, by id of usage
         self.triggers = TriggerMonitor(cluster, self.resolve_targets)
         self._prepare_cluster_for_plan(plan)
@@ -232,17 +232,19 @@ class Injector:
         if until is not None:
             self.cluster.engine.call_at_with_key(until, key, self._end_fault, (usage, undo))
         elif usage.fault_with_actual_times.is_background:
-            self._background_undos.append(undo)
+            self._background_undos.append((usage, undo))
         else:
             self._open_ends[id(usage)] = (key, undo)
 
-    def lift_background_faults(self) -> None:
-        """Lift the losses, delays and drifts that have no end, for the extension of a run.
+    def lift_background_faults(self, selects: Callable[[Usage], bool]) -> None:
+        """Lift some of the losses, delays and drifts that have no end, for the extension of a run.
 
         They belong to the scenario's conditions, so neither the plan nor the trace records this.
         """
-        while self._background_undos:
-            self._background_undos.pop()(-1)
+        lifted = [undo for usage, undo in self._background_undos if selects(usage)]
+        self._background_undos = [one for one in self._background_undos if not selects(one[0])]
+        for undo in reversed(lifted):
+            undo(-1)
 
     def _end_fault(self, ending: tuple[Usage, Undo]) -> None:
         usage, undo = ending

@@ -74,6 +74,7 @@ SCENARIO = {
     "simpy": NEEDS_FILE,
     "episodes": "only a campaign reads it; see tests/search/campaign/test_episode_seeds.py",
     "ends_early": "it only cuts a run short; see tests/verdicts/test_early_end.py",
+    "ends_in_calm": "only a calm reads it; see tests/scenarios/verdict/test_lasting_conditions.py",
     "protocol": Sample("phi-accrual"),
     "nodes": Sample(5),
     "duration": Sample("25s"),

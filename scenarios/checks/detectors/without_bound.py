@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from splitbrain.scenarios.checks.definition import Parameters
 from splitbrain.scenarios.checks.detectors.failure_detectors import check_timing
 from splitbrain.scenarios.checks.inputs.connectivity import is_steady_loss
+from splitbrain.scenarios.checks.inputs.lasting_conditions import loses_for_ever
 from splitbrain.sim.check import detectors
 from splitbrain.sim.check.detector_timing import TRUST_TIME
 from splitbrain.sim.check.detectors import EVENTUAL_STRONG_ACCURACY, STRONG_COMPLETENESS
@@ -155,10 +156,11 @@ def check_both(records: Sequence[PairRecord], run: RunResult, p: Parameters) -> 
     return result if isinstance(outages, Ok) else outages
 
 
-def _ends_with_false_suspicion(record: PairRecord) -> bool:
+def _is_wrongly_suspected_since(record: PairRecord, since_us: int) -> bool:
     are_both_up = record.monitor_is_correct() and record.permanent_crash_us() is None
     suspicion = record.find_first_output_equal_to(True, record.end_us, record.end_us)
-    return are_both_up and suspicion is not None
+    trust = record.find_first_output_equal_to(False, since_us, record.end_us)
+    return are_both_up and suspicion is not None and trust is None
 
 
 def check_outages(records: Sequence[PairRecord], run: RunResult, p: Parameters) -> Result:
@@ -167,7 +169,10 @@ def check_outages(records: Sequence[PairRecord], run: RunResult, p: Parameters) 
     Under lasting loss, pass with an untested rule only if no outage went unnoticed.
     """
     result = check_timing(records, run, p)
-    if isinstance(result, Ok) and any(map(_ends_with_false_suspicion, records)):
+    # If the loss goes on in the calm, so do new mistakes, and we wait only for those before it.
+    since_us = run.calm.from_us if run.calm is not None and loses_for_ever(run) else run.end_us
+    is_mistaken = any(_is_wrongly_suspected_since(record, since_us) for record in records)
+    if isinstance(result, Ok) and is_mistaken:
         why = "a live node is still suspected when the run ends"
         return Evidence().undecided(TRUST_TIME, why, due_us=run.end_us)
     untested = [rule.id for rule, instances in result.evaluated if not instances]

@@ -219,11 +219,6 @@ def pingers(**keys):
     return lamps("0s", protocol=f"{__name__}:Pinger", parameters={}, **keys)
 
 
-def test_loss_ends_in_the_calm_and_the_report_says_so():
-    result = run(pingers(link={"loss": "99.99%"}))
-    assert result.passed and "without its losses" in " ".join(str(result).split())
-
-
 def test_node_that_is_down_for_good_stays_down():
     result = run(pingers(faults=[{"at": "100ms", "crash": "n2"}]))
     assert result.verdict == "violated" and not result.cluster.nodes["n2"].up

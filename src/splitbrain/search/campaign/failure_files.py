@@ -19,6 +19,7 @@ from splitbrain.scenarios.checks.violation_kinds import current_kind
 from splitbrain.scenarios.loader import from_value, read_raw
 from splitbrain.scenarios.migrations import scenario_text
 from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.reading.calm_endings import key_of_listed
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.reading.setting_paths import values_at, with_values
 from splitbrain.scenarios.runs.nemesis_plan import full_plan
@@ -109,6 +110,7 @@ def _resolve(scenario: Scenario, seed: int) -> dict[str, Any]:
         # A listed fault must take effect unless it is optional, which a drawn one need not.
         added = (replace(fault, optional=True) for fault in plan.faults[len(drawn.faults) :])
         raw["faults"] = drawn.serialize_faults(*added)
+        raw |= key_of_listed(drawn, plan)
         del raw["nemesis"]
     return raw
 

@@ -36,6 +36,7 @@ A row is one line of ``seeds.jsonl``, with these keys::
     environment              if the seed drew one, what is unusual about it, in words
     is_storm                 true if that environment is a storm
     early_timers             the note that the failure needs an early timer, if a rerun shows it
+    slow_recovery            the check that took longest to be met and its took_us, if that was long
     episodes                 if the seed played some: their steps, and their unconfirmed finds
     script                   if they found the failure: its scenario, which the other keys describe
     early_timeout            a failure with its script, if that needs an early timeout and the class

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from splitbrain.scenarios.checks.recovery import recovers
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.model import ENDS_EARLY, Scenario
+from splitbrain.scenarios.reading.calm_endings import key_of_listed
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.search.shrinking.candidates import Case, Raw
@@ -53,6 +54,7 @@ def explicit_scenario(run: RunResult, check: str) -> Raw:
             kept += unbounded
         checks = [one for one, name in zip(checks, names, strict=True) if name in kept]
     faults = serialize_plan(run.initial_plan_to_write.sorted())
+    raw |= key_of_listed(run.scenario, run.initial_plan)
     return {**raw, "faults": faults, "seeds": [run.seed], "checks": checks}
 
 

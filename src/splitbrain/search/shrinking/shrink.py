@@ -61,7 +61,11 @@ _LONG_PLAN = 10  # more faults than the nemesis generates by default
 
 
 def _ending_by(fault: Fault, end_us: int) -> Fault:
-    return replace(fault, until_us=None) if (fault.until_us or 0) > end_us else fault
+    if (fault.until_us or 0) <= end_us:
+        return fault
+    # Without an end, a loss or a delay would stay in force in the calm.
+    must_end = fault.without_end == "background" and fault.at_us < end_us
+    return replace(fault, until_us=end_us if must_end else None)
 
 
 class Shrinker:
