@@ -10,14 +10,9 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from splitbrain.protocols.values import NodeId
-from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.inputs.connectivity import RELAY, Damage, lasting_records
-from splitbrain.scenarios.checks.inputs.lasting_conditions import loses_for_ever
 from splitbrain.scenarios.checks.recovery.service_limits import is_raft, why_voters_may_differ
 from splitbrain.scenarios.process.class_under_test import under_test
-from splitbrain.scenarios.runs.fitting_record import FITTED
-from splitbrain.sim.check.detectors import STRONG_COMPLETENESS
-from splitbrain.sim.check.result import Result
 from splitbrain.sim.node_lists import format_nodes
 from splitbrain.sim.topology.topology import GraphTopology
 
@@ -89,17 +84,6 @@ def describe_bad_luck(run: RunResult, check: str) -> str:
         site = run.cluster.nodes[run.scenario.nodes[0]].process
         if (k := getattr(site, "k", None)) is not None and k < _SAFE_K:
             return f"with `k: {k}`, a rumor may die out before it reaches everyone"
-    return ""
-
-
-def describe_unpromised_state(run: RunResult, check: str, result: Result) -> str:
-    """Say that a check which we have chosen, as for a search, is not owed under the user's loss."""
-    scenario = run.scenario
-    original = scenario.original
-    is_ours = FITTED in scenario.raw or (original is not None and original.draw is not None)
-    is_incomplete = result.obligation is STRONG_COMPLETENESS  # loss does not hide a crash
-    if is_ours and BUNDLED_CHECKS[check].needs_reliable_links and not is_incomplete:
-        return ENDLESS_LOSS if loses_for_ever(run) else ""
     return ""
 
 

@@ -22,23 +22,26 @@ from typing import TYPE_CHECKING
 from splitbrain.protocols.contract import field_of, kind_of
 from splitbrain.protocols.values import MS
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
+from splitbrain.scenarios.checks.contracts import DETECTOR
 from splitbrain.scenarios.checks.definition import Checker, Parameters
 from splitbrain.scenarios.checks.detectors import without_bound
 from splitbrain.scenarios.checks.detectors.failure_detectors import per_detector
 from splitbrain.scenarios.checks.disconnections import (
+    ENDLESS_LOSS,
     describe_bad_luck,
     describe_disconnection,
-    describe_unpromised_state,
 )
 from splitbrain.scenarios.checks.dissemination.rumors import unlearned_publications
 from splitbrain.scenarios.checks.inputs.checker_inputs import down_times, rumor_arrivals
 from splitbrain.scenarios.checks.inputs.deadlines import awaited_faults, stable_from
+from splitbrain.scenarios.checks.inputs.lasting_conditions import loses_for_ever
 from splitbrain.scenarios.checks.stores import progress
 from splitbrain.scenarios.checks.time_scale import USUAL_SCALES, time_scale_us
 from splitbrain.scenarios.checks.user_defined.caller_checks import (
     describe_endless_caller,
     last_call_us,
 )
+from splitbrain.scenarios.runs.fitting_record import FITTED
 from splitbrain.sim.check import gossip
 from splitbrain.sim.check.catch_up import CATCH_UP
 from splitbrain.sim.check.detector_timing import DETECTION_TIME
@@ -230,7 +233,8 @@ def as_owed(run: RunResult, spec: CheckSpec, name: str, result: Result) -> Resul
         return Evidence().lacks(NOT_OWED, f"{name} cannot be met: {why}")
     if _is_overdue(run):
         why = describe_bad_luck(run, spec.id) or describe_endless_caller(run, name)
-        why = why or describe_unpromised_state(run, spec.id, result)
+        if not why and _is_excused_by_loss(run, spec):
+            why = ENDLESS_LOSS
         return Evidence().lacks(NOT_OWED, f"{name} was not met: {why}") if why else result
     why = f"{name} had yet to be met when the run ended"
     if run.calm is not None and run.calm.unawaited:
@@ -239,6 +243,21 @@ def as_owed(run: RunResult, spec: CheckSpec, name: str, result: Result) -> Resul
             "shorter time, or the check a `bound`"
         )
     return Evidence().undecided(UNMET, why)
+
+
+def _is_excused_by_loss(run: RunResult, spec: CheckSpec) -> bool:
+    """Return whether a search has chosen a check that the user's lasting loss rules out."""
+    check, original = BUNDLED_CHECKS[spec.id], run.scenario.original
+    is_search = FITTED in run.scenario.raw or (original is not None and original.draw is not None)
+    if not (is_search and check.needs_reliable_links and loses_for_ever(run)):
+        return False
+    if check.contract is not DETECTOR:
+        return True
+    # No loss excuses a missed crash, or a false suspicion that never ends.
+    timely = BUNDLED_CHECKS["timely-detection"]
+    results = CHECKERS[timely.id](run, {**timely.parameters, **spec.parameters})
+    each = results.values() if isinstance(results, dict) else [results]
+    return not any(isinstance(result, Violated) for result in each)
 
 
 def _with_time_taken(run: RunResult, spec: CheckSpec, name: str, result: Ok) -> Result:

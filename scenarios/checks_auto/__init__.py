@@ -31,5 +31,6 @@ In reading order:
 * `auto_checks` merges the guarantees with the checks that the scenario lists.
 * `client_traffic`, `rumor_sources` and `transactions` give a protocol something to do, with the
   helpers in `activity`. `default_size` chooses nodes and duration.
+* `lossy_examples` leaves out of a bundled example what a lasting loss rules out.
 * `unbounded_checks` removes the bounds of ``checks``, and `sweeps` sums up a sweep's points.
 """

@@ -23,7 +23,11 @@ from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain._runtime.text import join_with_and
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.check_names import CheckName
-from splitbrain.scenarios.checks.disconnections import ENDLESS_LOSS, remedy_for_links
+from splitbrain.scenarios.checks.disconnections import (
+    ENDLESS_LOSS,
+    describe_disconnection,
+    remedy_for_links,
+)
 from splitbrain.scenarios.checks.hints.timing_warnings import timing_warnings
 from splitbrain.scenarios.checks.inputs.connectivity import is_steady_loss
 from splitbrain.scenarios.checks.inputs.lasting_conditions import kept_faults, loses_for_ever
@@ -135,13 +139,17 @@ def _is_plain_miss(run: RunResult, spec: CheckSpec) -> bool:
     is_generated = scenario.has_generated_faults or any(fault.supposed for fault in run.plan)
     if is_drawn or is_generated or fitting_of(scenario) is not None:
         return False
+    if spec.id == recovers.NAME and describe_disconnection(run, "progress"):
+        return False  # Raft promises no service without links to a majority
     # Under loss, a retransmission gets through in the end, but no deadline is sure to see that.
     return BUNDLED_CHECKS[spec.id].needs_reliable_links or not loses_for_ever(run)
 
 
 def _causes(run: RunResult, spec: CheckSpec) -> Iterator[str]:
     """Name the settings behind a plain miss, unless a warning about the run's timing does."""
-    if spec.id == "eventual-leader" and (relays := remedy_for_links(run)):
+    if spec.id in ("eventual-leader", "progress", recovers.NAME) and (
+        relays := remedy_for_links(run)
+    ):
         yield relays
     if loses_for_ever(run):
         yield ENDLESS_LOSS

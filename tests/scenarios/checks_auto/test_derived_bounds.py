@@ -230,7 +230,6 @@ BROKEN_ASSUMPTIONS = {
         },
         "repeats until the end",
     ),
-    "late first heartbeat": ("heartbeat", {"parameters": {**NFD_S, "first_beat": "5s"}}, "late"),
     "early heartbeats": (
         "heartbeat",
         {
@@ -262,6 +261,13 @@ def test_auto_does_not_convict_a_protocol_whose_assumption_is_broken(case):
     assert run.verdict != "violated"
     omitted = (omission.why for omission in run.scenario.completion.omitted)
     assert any(reason in why for why in (*omitted, run.verdict.why))
+
+
+@pytest.mark.moderate
+def test_first_heartbeat_that_is_too_late_for_ever_is_a_plain_miss():
+    parameters = {**NFD_S, "first_beat": "5s"}
+    run = sb.run({"protocol": "heartbeat", "parameters": parameters, "checks": "auto"}, trace=False)
+    assert run.verdict == "violated" and any("`delta`" in note for note in run.notes)
 
 
 def test_default_duration_leaves_time_for_a_fault_that_counts_messages():

@@ -68,7 +68,7 @@ def test_detector_for_synchronized_clocks_is_slower_or_inaccurate_under_an_offse
     result = run(parameters=parameters, clocks={"n1": {"offset": offset}}, faults=[CRASH])
     assert dict(result.checks)["strong-completeness"] == "ok"
     # A node whose clock is ahead suspects its live peers. One whose clock is behind is only slow.
-    assert result.verdict == ("unknown" if offset == "6s" else "ok")
+    assert result.verdict == ("violated" if offset == "6s" else "ok")
     assert result.passed or "needs synchronized clocks" in str(result.scenario.completion.omitted)
 
 

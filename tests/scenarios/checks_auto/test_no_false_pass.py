@@ -89,7 +89,7 @@ def test_stale_read_under_a_lease_is_violated_and_the_report_names_the_clocks():
 def test_detector_that_keeps_suspecting_live_peers_is_no_pass(faults, checks):
     detectors = {"mine": {"use": f"{broken.__name__}:Impatient"}}
     result = run("heartbeat", parameters={"detectors": detectors}, faults=faults, checks=checks)
-    assert result.verdict == "unknown" and "still suspected" in result.verdict.why
+    assert result.verdict == "violated" and "still suspected" in result.verdict.why
     assert run("heartbeat", faults=faults, checks=checks).passed
 
 

@@ -288,13 +288,14 @@ def test_tolerates_is_not_suggested_if_all_faults_end():
             "raft",
             [{"at": "2s", "crash": "leader"}],
             "eventual-leader",
-            "the bundled class does not meet",
+            "the class is the bundled one",
         ),
         ("2pc", [], "atomic-transactions", "n3, n4, to which its coordinator has no link"),
     ],
 )
 def test_relays_are_the_remedy_on_a_ring(protocol, faults, check, cause):
-    notes = notes_of(run(protocol, topology="ring", faults=faults))
+    result = run(protocol, topology="ring", faults=faults)
+    notes = " ".join([notes_of(result), *result.notes])
     assert cause in notes
     assert "mode: hops" in notes
     assert "stay down" not in notes

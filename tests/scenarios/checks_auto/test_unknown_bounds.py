@@ -159,7 +159,7 @@ def test_election_timeout_without_a_range_gets_the_same_remedy_everywhere():
     (warning,) = map(str, timing_warnings(result))
     assert "election_timeout: 1s..2s" in warning
     assert str(result).count("1s..2s") == 1
-    assert str(result).endswith("try: --set election_timeout=1s..2s")
+    assert "try: --set election_timeout=1s..2s" in str(result).splitlines()
 
 
 @pytest.mark.parametrize("first", [CRASH, OUTAGE])
@@ -254,7 +254,7 @@ def test_guarantee_that_the_environment_rules_out_stays_left_out(protocol, secti
         ("heartbeat", {**LOSS, "faults": [PARTITION]}, "timely-detection"),
         ("heartbeat", {**LOSS, **SERVICE, "faults": [PARTITION]}, "timely-detection"),
         ("2pc", LOSS, "atomic-commit"),
-        ("raft", LOSS, "eventual-leader"),
+        ("raft", LOSS, "replicated-log"),
         (
             "raft",
             {"faults": [{"at": "1s", "slow": "n1", "factor": 2}, {"at": "2s", "crash": "leader"}]},

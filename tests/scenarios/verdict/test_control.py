@@ -52,10 +52,13 @@ def test_demo_that_is_only_late_holds(demo, override, subclass):
     ("demo", "override", "subclass"),
     [("heartbeat", "timeout=500ms", SameHeartbeat), ("gossip", "k=1", SameGossip)],
 )
-def test_setting_that_no_time_cures_is_inconclusive(demo, override, subclass, changed):
+def test_setting_that_no_time_cures_convicts_no_subclass_and_no_bad_luck(
+    demo, override, subclass, changed
+):
     scenario = load_scenario(demo, [override])
     verdict = run(scenario, **({"protocol": subclass} if changed else {})).verdict
-    assert verdict.verdict == "unknown"
+    is_plain_miss = demo == "heartbeat" and not changed  # a rumor dies out by chance
+    assert verdict.verdict == ("violated" if is_plain_miss else "unknown")
 
 
 @pytest.mark.parametrize(

@@ -10,6 +10,7 @@ directory in which it was started, and ``auto_nemesis`` has what ``nemesis: auto
 nothing generates faults, ``same_faults`` is the number of listed faults, which every seed had.
 If a subclass passed ``checks: auto``, ``unvaried`` says what else all seeds had in common.
 ``remarks`` has those ``notes`` as records that a report may shorten or leave to ``--verbose``.
+If a recovery took unusually long, ``slowest_recovery`` has its ``check``, ``took_us`` and ``seed``.
 Unless a seed failed, ``never_ran`` has the user's ``methods`` and ``lines`` that no seed reached.
 In ``coverage``, ``own_never_handled`` is the user's own part of ``never_handled``.
 """
