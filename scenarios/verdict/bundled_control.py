@@ -28,7 +28,10 @@ from splitbrain.scenarios.checks.disconnections import (
     describe_disconnection,
     remedy_for_links,
 )
-from splitbrain.scenarios.checks.hints.timing_warnings import timing_warnings
+from splitbrain.scenarios.checks.hints.timing_warnings import (
+    short_timeout_warnings,
+    timing_warnings,
+)
 from splitbrain.scenarios.checks.inputs.connectivity import is_steady_loss
 from splitbrain.scenarios.checks.inputs.lasting_conditions import kept_faults, loses_for_ever
 from splitbrain.scenarios.checks.inputs.rerun_scope import scope_of
@@ -48,6 +51,7 @@ from splitbrain.scenarios.verdict.control import (
     completed,
     without_control,
 )
+from splitbrain.scenarios.verdict.exceeded_assumptions import describe_exceeded_assumption
 from splitbrain.scenarios.verdict.experiment import Experiment, Outcome
 from splitbrain.scenarios.verdict.recovery_probe import RecoveryProbe, RelapseProbe
 from splitbrain.scenarios.verdict.simulator import Simulator
@@ -139,6 +143,8 @@ def _is_plain_miss(run: RunResult, spec: CheckSpec) -> bool:
     is_generated = scenario.has_generated_faults or any(fault.supposed for fault in run.plan)
     if is_drawn or is_generated or fitting_of(scenario) is not None:
         return False
+    if describe_exceeded_assumption(run):
+        return False
     if spec.id == recovers.NAME and describe_disconnection(run, "progress"):
         return False  # Raft promises no service without links to a majority
     # Under loss, a retransmission gets through in the end, but no deadline is sure to see that.
@@ -153,7 +159,7 @@ def _causes(run: RunResult, spec: CheckSpec) -> Iterator[str]:
         yield relays
     if loses_for_ever(run):
         yield ENDLESS_LOSS
-    if timing_warnings(run):
+    if timing_warnings(run) or any(short_timeout_warnings(run)):
         return
     if why := _why_unbounded(run, spec):
         yield why

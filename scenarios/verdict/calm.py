@@ -25,6 +25,7 @@ from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain._runtime.text import join_with_and
 from splitbrain.scenarios.checks.bundled import BUNDLED_CHECKS
 from splitbrain.scenarios.checks.check_names import CheckName
+from splitbrain.scenarios.checks.detectors.without_bound import has_lasting_loss
 from splitbrain.scenarios.checks.evaluation import evaluate_checks
 from splitbrain.scenarios.checks.inputs.deadlines import NamedResults, stable_from
 from splitbrain.scenarios.checks.inputs.failed_operations import has_succeeded
@@ -57,19 +58,24 @@ class Calm(Experiment):
     Attributes:
         start_us: The planned end.
         eases: Whether it ends a loss, a delay or the like, which would have lasted.
+        follows_probes: Whether the run has any such fault. ``recovers`` is then decided first,
+            because service is owed despite it, and a violated calm would leave no probe.
     """
 
     name = "calm"
     unmet: list[str]
     start_us: int
     eases: bool
+    follows_probes: bool
 
     @classmethod
     def owed_by(cls, run: RunResult) -> Self | None:
         """Return the calm if nothing is violated, and some obligation is still open."""
         if is_violated(run) or not (unmet := _unmet_checks(run)):
             return None
-        return cls(unmet, run.end_us, is_eased_by_calm(run))
+        has_conditions = has_lasting_loss(run) or any(fault.is_background for fault in run.plan)
+        eases = is_eased_by_calm(run)
+        return cls(unmet, run.end_us, eases, follows_probes=has_conditions or eases)
 
     def perform(self, run: RunResult, simulator: Simulator) -> Outcome:
         """Continue the run, or a copy if it has been closed, and check it again."""
@@ -121,7 +127,7 @@ class Calm(Experiment):
         timed = {spec.id for spec in checks if spec not in awaited and _has_own_time(spec)}
         with run.standing_still():
             run.checks = _keep_results(before, evaluate_checks(run), timed)
-        if self.eases:  # service is owed despite that loss, so it has been decided before the calm
+        if self.follows_probes:
             recovers.set_result(run, dict(before).get(recovers.NAME))
 
 

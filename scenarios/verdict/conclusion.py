@@ -119,8 +119,8 @@ def check_with(
     # The calm is part of the run, so no list of experiments can leave it out.
     with run.standing_still():
         calm = Calm.owed_by(run)
-    is_eased = calm is not None and calm.eases
-    earlier = [kind for kind in experiments if kind.needs_lasting_losses and is_eased]
+    is_calm_later = calm is not None and calm.follows_probes
+    earlier = [kind for kind in experiments if kind.needs_lasting_losses and is_calm_later]
     outcomes: dict[Name, Outcome] = {}
     run = _perform_each(earlier, run, simulator, outcomes)
     outcome = outcomes[Calm.name] = _perform(None if is_violated(run) else calm, run, simulator)

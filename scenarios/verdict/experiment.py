@@ -63,7 +63,7 @@ class Experiment(ABC):
         name: Its key among the outcomes.
         is_extension: Whether it continues the run, which only helps while nothing is violated.
         precedes_extensions: Whether the run must stay open for the extensions that follow it.
-        needs_lasting_losses: Whether it must come before a calm that would end them.
+        needs_lasting_losses: Whether it must come before the calm of a run that has some.
         doubt: What a pass leaves open if the experiment is skipped. It is empty if the experiment
             is never owed by a pass.
     """

@@ -61,6 +61,9 @@ BYZANTINE = {
     "link convicts heartbeat": "a corrupted heartbeat makes all later ones stale; inconclusive",
     "twin convicts two-phase-commit": "one copy of a participant votes for both",
 }
+PLAIN_MISSES = {
+    "slow convicts heartbeat": "a node that stays 750 times as slow is suspected for ever",
+}
 
 
 def severe_forms(keyword, entry):
@@ -97,9 +100,11 @@ def test_no_fault_makes_auto_convict_a_bundled_protocol(keyword):
                     breaches.add(name, f"see `Affected`; {base.show(fault)}; {why}")
                     if name == "link convicts heartbeat":
                         assert run.verdict.verdict == "unknown" and "corrupted" in run.verdict.why
+                    elif name in PLAIN_MISSES:
+                        assert "for" not in fault and "nothing ends" in " ".join(run.notes)
                     elif name in BYZANTINE:
                         assert "exceeds what the protocol assumes" in " ".join(str(run).split())
-    breaches.assert_only(exceptions_of(keyword, BYZANTINE))
+    breaches.assert_only(exceptions_of(keyword, BYZANTINE | PLAIN_MISSES))
 
 
 def chosen_checks(base, faults):

@@ -1,5 +1,7 @@
 """Generates scenarios of correct Rafts under faults that last, none of which may be violated.
 
+The one exception is a plain miss: the bundled class, with timeouts that its links rule out.
+
     python -m tests.scenarios.checks.lasting_scenarios FIRST COUNT [unusual]
 
 runs COUNT of them, from the number FIRST on, which is also the first seed. It prints each violated
@@ -17,6 +19,10 @@ from collections import Counter
 from random import Random
 
 import splitbrain as sb
+from splitbrain.scenarios.checks.hints.timing_warnings import (
+    short_timeout_warnings,
+    timing_warnings,
+)
 from splitbrain.scenarios.checks.recovery import recovers, tolerance
 
 SUBCLASS = "tests.scenarios.checks.changed_rafts:DrawsOnceMore"
@@ -156,6 +162,15 @@ def owed_service(run):
     return bool(recovery and recovery.core and tolerance.has_lasting_faults(run))
 
 
+def is_wrongly_convicted(run):
+    """Return whether a run is violated, and not by settings under which no Raft can work."""
+    violations = [result for _, result in run.checks if result == "violated"]
+    has_bad_timing = bool(timing_warnings(run) or [*short_timeout_warnings(run)])
+    is_late = all(result.obligation and result.obligation.liveness for result in violations)
+    is_plain_miss = has_bad_timing and is_late and not run.scenario.has_changed_class
+    return bool(violations) and not is_plain_miss
+
+
 def main(first, count, is_unusual):
     warnings.simplefilter("ignore")  # some of the timing is bad on purpose
     counts = Counter()
@@ -164,7 +179,7 @@ def main(first, count, is_unusual):
         run = sb.run(scenario, seed=number, trace=False)
         counts[run.verdict.verdict] += 1
         counts["owed service"] += owed_service(run)
-        if run.verdict.verdict == "violated":
+        if is_wrongly_convicted(run):
             counts["failed"] += 1
             print(f"seed {number}: {run.verdict.why}\n  {json.dumps(scenario)}", flush=True)
     print(f"{dict(counts)}, in {time.process_time():.0f} s of CPU time")

@@ -8,6 +8,7 @@ from splitbrain.scenarios.checks.recovery import recovers
 from splitbrain.scenarios.setup_advice.advice import advice_for
 from tests.laws.convictions import conviction
 from tests.scenarios.checks.lasting_scenarios import (
+    is_wrongly_convicted,
     lasting_scenario,
     owed_service,
     unusual_scenario,
@@ -182,12 +183,13 @@ def test_the_control_convicts_on_links_that_are_barely_fast_enough():
     assert verdict_of_recovers(run(UNANIMOUS, crash, **slow)) == "violated"
 
 
-@pytest.mark.parametrize("protocol", ["raft", f"{MODULE}:DrawsOnceMore"])
-def test_a_stall_is_inconclusive_if_the_bundled_class_cannot_serve_either(protocol):
+def test_a_stall_is_inconclusive_if_the_bundled_class_cannot_serve_either():
     delay = {"at": "1s", "link": "all", "delay": "400ms"}  # longer than any election timeout
-    result = run(protocol, {"at": "1s", "crash": "leader"}, delay)
+    faults = {"at": "1s", "crash": "leader"}, delay
+    result = run(f"{MODULE}:DrawsOnceMore", *faults)
     assert verdict_of_recovers(result) == "unknown"
     assert "the bundled class does not" in dict(result.checks)["recovers"].why
+    assert verdict_of_recovers(run("raft", *faults)) == "violated"  # a plain miss
 
 
 def test_a_written_bound_has_no_control():
@@ -339,7 +341,7 @@ def test_no_correct_raft_is_violated_under_generated_faults_that_last(numbers):
     owed = withdrawn = 0
     for number in numbers:
         result = sb.run(lasting_scenario(number), seed=number, trace=False)
-        assert result.verdict.verdict != "violated", number
+        assert not is_wrongly_convicted(result), number
         withdrawn += bool(conviction(result))
         assert result.notes or not (result.passed and has_final_outage(result)), number
         owed += owed_service(result)
