@@ -1,6 +1,7 @@
 """The laws of ``checks: auto``, for bundled classes and for those written from scratch.
 
-No fault within a correct protocol's assumptions makes it convict that protocol. Beyond them it
+No fault within a correct protocol's assumptions makes it convict that protocol. The exception is a
+plain miss: a delay that never ends, and that exceeds the timeout. Beyond the assumptions it
 demands no deadline, but safety may really break, and the report must then say why.
 And two spellings of one fault get the same checks.
 """
@@ -62,7 +63,8 @@ BYZANTINE = {
     "twin convicts two-phase-commit": "one copy of a participant votes for both",
 }
 PLAIN_MISSES = {
-    "slow convicts heartbeat": "a node that stays 750 times as slow is suspected for ever",
+    "slow outlasts the timeout of heartbeat": "the node stays 750 times as slow",
+    "link outlasts the timeout of heartbeat": "a jitter of 4.5 s never ends; the timeout is 3 s",
 }
 
 
@@ -96,12 +98,12 @@ def test_no_fault_makes_auto_convict_a_bundled_protocol(keyword):
                     continue
                 run = sb.run(scenario, trace=False, raises=False)
                 if why := conviction(run):
-                    name = f"{variant(keyword, entry)} convicts {base.data['protocol']}"
+                    is_plain_miss = "for" not in fault and "nothing ends" in " ".join(run.notes)
+                    harm = "outlasts the timeout of" if is_plain_miss else "convicts"
+                    name = f"{variant(keyword, entry)} {harm} {base.data['protocol']}"
                     breaches.add(name, f"see `Affected`; {base.show(fault)}; {why}")
                     if name == "link convicts heartbeat":
                         assert run.verdict.verdict == "unknown" and "corrupted" in run.verdict.why
-                    elif name in PLAIN_MISSES:
-                        assert "for" not in fault and "nothing ends" in " ".join(run.notes)
                     elif name in BYZANTINE:
                         assert "exceeds what the protocol assumes" in " ".join(str(run).split())
     breaches.assert_only(exceptions_of(keyword, BYZANTINE | PLAIN_MISSES))
