@@ -110,8 +110,10 @@ def run_generated(number, **changes):
 def outcome_of(run):
     if run.verdict.verdict == "violated":
         return "violated"
-    has_committed = run.conclusion.outcomes["late-transactions"].is_extended
-    return "committed" if has_committed else "not demanded"
+    late = run.conclusion.outcomes["late-transactions"]
+    if "commits a transaction only without" in late.text:
+        return "committed once eased"
+    return "committed" if late.is_extended else "not demanded"
 
 
 if __name__ == "__main__":

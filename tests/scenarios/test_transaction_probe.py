@@ -169,9 +169,10 @@ def test_no_transaction_is_owed_over_a_relay_that_is_gone(fault):
     assert run.passed and "needs n2, n3, which stay down" in " ".join(run.conclusion.notes)
 
 
-def test_note_names_the_lasting_delay_that_the_longer_run_leaves_out():
+def test_note_names_the_lasting_delay_that_the_calm_ends():
     delay = {"at": "700ms", "link": "all", "delay": "3s"}
-    run = sb.run({"protocol": "2pc", "nodes": 3, "faults": [delay], "checks": "auto"}, trace=False)
+    scenario = {"protocol": "2pc", "nodes": 3, "faults": [delay], "checks": "auto"}
+    run = sb.run(scenario, trace=False, ends_in_calm=["faults"])
     assert "a longer run without the link fault at 700ms," in " ".join(run.conclusion.notes)
 
 
@@ -292,7 +293,9 @@ def leaked_locks(run):
 def test_correct_protocol_is_never_violated_in_generated_scenarios(numbers):
     outcomes = [outcome_of(run_generated(number)) for number in numbers]
     assert "violated" not in outcomes
-    assert outcomes.count("committed") > 0.8 * len(outcomes)
+    n_eased = outcomes.count("committed once eased")  # under a heavy loss or a long delay
+    assert outcomes.count("committed") + n_eased > 0.8 * len(outcomes)
+    assert n_eased < 0.2 * len(outcomes)
 
 
 @pytest.mark.slow
