@@ -14,7 +14,7 @@ parameters:
   # The check still holds if they suspect it again; see gossip-ghost-member.
   # cleanup: 0s
 nodes: 10  # named n1, n2, ...
-link: {latency: 10ms..50ms}  # add loss: 10% for a lossy network
+link: {latency: 10ms..50ms}  # for a lossy network, add loss: 10% and write checks: auto
 faults:
   - {at: 10s, for: 35s, partition: {minority: n1}}  # one shorter than the timeout goes unnoticed
   - {at: 60s, crash: n3}  # completeness needs a node that stays down; with for: 5s, it restarts

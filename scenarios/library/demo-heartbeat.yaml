@@ -8,7 +8,7 @@ parameters:
   interval: 1s
   detectors: {fixed: {timeout: 3s}}  # a shorter timeout detects sooner, and errs more often
 nodes: 5  # named n1, n2, ...
-link: {latency: 10ms..50ms}  # add loss: 10% for a lossy network
+link: {latency: 10ms..50ms}  # for a lossy network, add loss: 10% and write checks: auto
 faults:
   - {at: 10s, for: 10s, partition: {minority: n1}}  # or name the sides: [[n1, n2], [n3, n4, n5]]
   - {at: 30s, crash: n3}  # completeness needs a node that stays down; with for: 5s, it restarts

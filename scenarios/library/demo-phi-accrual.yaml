@@ -13,7 +13,7 @@ parameters:
     # A higher threshold suspects later. Phi learns nothing from a gap above max_interval.
     phi: {threshold: 8, window: 15, min_std: 65ms, max_interval: 2500ms}
 nodes: 5  # named n1, n2, ...
-link: {latency: 10ms..50ms}  # add loss: 10% for a lossy network
+link: {latency: 10ms..50ms}  # for a lossy network, add loss: 10% and write checks: auto
 faults:
   - {at: 20s, crash: n3}  # completeness needs a node that stays down; with for: 5s, it restarts
   - {at: 25s, for: 10s, link: all, jitter: 300ms}  # a sudden jump would surprise phi too

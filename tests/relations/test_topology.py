@@ -101,7 +101,9 @@ def cases(protocol):
         changes = {"link.loss": "30%", "checks": [{"strong-completeness": {"bound": "8s"}}]}
         yield case("loss 30%, completeness only", changes, has_faults=True)
     for loss in {"heartbeat": ["30%"], "phi-accrual": []}.get(protocol, ["10%", "30%"]):
-        yield case(f"loss {loss}", {"link.loss": loss}, has_faults=True)
+        # The heartbeat's starter lists accuracy, which `auto` leaves out under a lasting loss.
+        checks = {"checks": "auto"} if protocol == "heartbeat" else {}
+        yield case(f"loss {loss}", {"link.loss": loss, **checks}, has_faults=True)
 
 
 @pytest.mark.slow
