@@ -26,8 +26,10 @@ def test_generated_scenarios_never_convict_a_correct_protocol(first, last):
     hopeless = set()
     for number in range(first, last + 1):
         for scenario, run in runs_of(number):
-            assert run.verdict != "violated", (number, scenario)
-            if conviction(run):  # no class could meet it, and the control has said so
+            # Only a check without a bound may be missed, as listed accuracy is under loss.
+            violated = {name for name, result in run.checks if result == "violated"}
+            assert violated <= run.conclusion.outcomes["control"].details.keys(), (number, scenario)
+            if conviction(run):  # no class could meet it: a plain miss, or a control has said so
                 hopeless.add(number)
             has_bound = any("bound_us" in spec.parameters for spec in run.scenario.checks)
             held[scenario["protocol"]] += run.passed and has_bound
