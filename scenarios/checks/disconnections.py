@@ -21,6 +21,10 @@ if TYPE_CHECKING:
 
 # This does not say that there is no remedy, because another line of the report may give one.
 _UNKNOWN_CAUSE = "look for the cause in the scenario's settings and faults"
+ENDLESS_LOSS = (
+    "messages are lost for ever, so any timeout expires now and then; end the loss with "
+    "`loss_until`, or give its fault a length with `for`"
+)
 _SAFE_K = 15  # a rumor misses a node with a chance of about exp(-k)
 
 

@@ -26,8 +26,10 @@ def test_generated_scenarios_never_convict_a_correct_protocol(first, last):
     hopeless = set()
     for number in range(first, last + 1):
         for scenario, run in runs_of(number):
-            assert run.verdict != "violated", (number, scenario)
-            if conviction(run):  # no class could meet it, and the control has said so
+            # Only a check without a bound may be missed, as listed accuracy is under loss.
+            violated = {name for name, result in run.checks if result == "violated"}
+            assert violated <= run.conclusion.outcomes["control"].details.keys(), (number, scenario)
+            if conviction(run):  # no class could meet it: a plain miss, or a control has said so
                 hopeless.add(number)
             has_bound = any("bound_us" in spec.parameters for spec in run.scenario.checks)
             held[scenario["protocol"]] += run.passed and has_bound
@@ -230,7 +232,6 @@ BROKEN_ASSUMPTIONS = {
         },
         "repeats until the end",
     ),
-    "late first heartbeat": ("heartbeat", {"parameters": {**NFD_S, "first_beat": "5s"}}, "late"),
     "early heartbeats": (
         "heartbeat",
         {
@@ -262,6 +263,13 @@ def test_auto_does_not_convict_a_protocol_whose_assumption_is_broken(case):
     assert run.verdict != "violated"
     omitted = (omission.why for omission in run.scenario.completion.omitted)
     assert any(reason in why for why in (*omitted, run.verdict.why))
+
+
+@pytest.mark.moderate
+def test_first_heartbeat_that_is_too_late_for_ever_is_a_plain_miss():
+    parameters = {**NFD_S, "first_beat": "5s"}
+    run = sb.run({"protocol": "heartbeat", "parameters": parameters, "checks": "auto"}, trace=False)
+    assert run.verdict == "violated" and any("`delta`" in note for note in run.notes)
 
 
 def test_default_duration_leaves_time_for_a_fault_that_counts_messages():
