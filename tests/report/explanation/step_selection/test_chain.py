@@ -312,9 +312,9 @@ def test_a_stale_read_shows_the_pause_the_result_and_the_line_that_answered():
     found = explain(run)
     brief = " ".join(" ".join(found.brief_lines()).split())
     assert "n1 (leader) pauses" in brief
-    assert "sends response 3 (ok, c2.1) to c6" in brief
+    assert "sends response 3 (ok, c1.1) to c4" in brief
     source = LEASE.with_name("lease_class.py").read_text(encoding="utf-8").splitlines()
-    (answer,) = (step for step in found.steps if "3 (ok, c2.1) to c6" in step.text)
+    (answer,) = (step for step in found.steps if "3 (ok, c1.1) to c4" in step.text)
     assert "self.committed.execute(m)" in source[answer.location.line - 1]
 
 

@@ -81,7 +81,8 @@ def with_locations(
             lines_by_effect = traced.get(step.event, {})
             if line := lines_by_effect.get(step.main):
                 locations[step.event] = Location(*line)
-    if departure is not None:
+    # Without a statement, a departure names a whole method, and the line that acted says more.
+    if departure is not None and (departure.statement or departure.event not in locations):
         locations[departure.event] = departure.location
     steps = tuple(replace(step, location=locations.get(step.event)) for step in explanation.steps)
     return replace(explanation, steps=steps)
