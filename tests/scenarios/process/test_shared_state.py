@@ -7,6 +7,7 @@ import pytest
 
 import splitbrain as sb
 from splitbrain.scenarios import runner
+from splitbrain.scenarios.nemesis_auto.trials import record_trial
 from splitbrain.testing import check_regression
 
 pytestmark = [
@@ -231,6 +232,13 @@ def test_a_write_that_reaches_another_node_makes_each_run_inconclusive(write, ch
     for seed in (1, 2):  # the second starts with what the first has left
         verdict = sb.run(scenario, seed).verdict
         assert (verdict.verdict, verdict.rule) == ("unknown", "shared-state")
+
+
+def test_a_write_that_a_trial_run_has_already_made_still_counts(write):
+    scenario = write(CHANNELS[0])
+    record_trial(sb.load(scenario), [], is_done=lambda cluster: cluster.now > 150 * sb.MS)
+    verdict = sb.run(scenario).verdict
+    assert (verdict.verdict, verdict.rule) == ("unknown", "shared-state")
 
 
 @pytest.mark.parametrize("statements", [*zip(HARMLESS), HARMLESS])
