@@ -13,7 +13,7 @@ A broken safety property needs no control, and neither does a bound that the sce
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass, replace
 from functools import cache, partial
 from typing import Self
@@ -52,7 +52,7 @@ from splitbrain.scenarios.verdict.control import (
     without_control,
 )
 from splitbrain.scenarios.verdict.exceeded_assumptions import describe_exceeded_assumption
-from splitbrain.scenarios.verdict.experiment import Experiment, Outcome
+from splitbrain.scenarios.verdict.experiment import NOT_OWED, Experiment, Outcome
 from splitbrain.scenarios.verdict.recovery_probe import RecoveryProbe, RelapseProbe
 from splitbrain.scenarios.verdict.simulator import Simulator
 from splitbrain.scenarios.verdict.transaction_probe import TransactionProbe
@@ -106,6 +106,13 @@ class BundledControl(Experiment):
             text = "; ".join([_PLAIN_MISS, *dict.fromkeys(causes)])
             return Outcome(text, details=standing, remarks=(Remark(text, Kind.PREMISE),))
         return Outcome(f"the scenario allows {join_with_and([*self.missed])}", details=standing)
+
+
+def plain_misses(run: RunResult) -> Collection[object]:
+    """Return the names of the checks that the bundled class itself has plainly missed."""
+    if run.conclusion is None or _is_changed(run.scenario):
+        return ()
+    return run.conclusion.outcomes.get(BundledControl.name, NOT_OWED).details
 
 
 def _doubt(

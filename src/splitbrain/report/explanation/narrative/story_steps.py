@@ -2,6 +2,7 @@
 
 How much a reader needs depends on what else is known:
 
+* If the bundled class itself was late, the cause is in the settings, and the timeline suffices.
 * If a replay has found the steps that the violation needs, any of them may be the faulty one. So
   the story tells them with all their effects, except for the bookkeeping of a bundled protocol.
 * Otherwise, a proven departure is the cause. The story adds the changes of the fields that the
@@ -17,7 +18,7 @@ A row has room for few effects, so a gist begins with `Step.main`, whose line of
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 
 from msgspec.structs import replace
 
@@ -48,7 +49,10 @@ def with_gists(
 
     ``needed`` has the events to tell, if a replay has decided that.
     """
-    if departure is not None and departure.is_cause and not (needed or candidates.script_length):
+    shown: Iterable[Step]
+    if candidates.witness.is_plain_miss:
+        shown = ()
+    elif departure is not None and departure.is_cause and not (needed or candidates.script_length):
         shown = _around_cause(steps, writer, candidates, departure)
     else:
         shown = _as_evidence(steps, writer, candidates, chain, departure, needed)

@@ -35,6 +35,7 @@ from splitbrain.scenarios.checks.transactions.transaction_names import (
 )
 from splitbrain.scenarios.checks.violation_kinds import HUNG, failure_kind
 from splitbrain.scenarios.traffic.running_callers import Callers
+from splitbrain.scenarios.verdict.bundled_control import plain_misses
 from splitbrain.sim.check.evidence import format_trace_value, to_trace_form
 from splitbrain.sim.cluster.outbox import DiskWait, DiskWaits
 from splitbrain.sim.faults.faults import Slow
@@ -89,6 +90,7 @@ class Witness:
         callers: The caller that made each call, if one did, by the call's id.
         script_end_us: When the run's script ends, or 0 if it has none.
         extends_bundled: Whether a server is of a bundled protocol, or of a subclass of one.
+        is_plain_miss: Whether the bundled class itself was late, so that no code is to blame.
         needed_steps: The steps that suffice for the violation, if a replay has found them.
     """
 
@@ -121,6 +123,7 @@ class Witness:
     callers: Mapping[int, str] = field(default_factory=dict, compare=False)
     script_end_us: int = 0
     extends_bundled: bool = False
+    is_plain_miss: bool = False
     needed_steps: tuple[int, ...] = ()
 
 
@@ -147,6 +150,7 @@ def witness_of(run: RunResult, kind: str, violation: Violated, events: LazyEvent
         script_end_us=record.script_end_us,
         is_exception=run.error is not None,
         extends_bundled=any(map(_extends_bundled, run.scenario.kinds.classes)),
+        is_plain_miss=check in plain_misses(run),
         other_detectors=_other_detectors(check, record),
     )
     if run.error is not None:
