@@ -37,6 +37,7 @@ FOLLOWED_FIELDS = frozenset({*STANDING_FIELDS, "log", "raft_log", "commit_index"
 """The state fields that the narration and `LeaderTracker` read."""
 _ROUTINE_KINDS = frozenset({"message", "timer", "drop"})
 _SUMMARY_CHUNK_BYTES = 2048
+_VOTE_REQUEST = b'"last_log_term":'
 
 Narration = Sequence[Mapping[str, Any]]
 
@@ -60,6 +61,10 @@ class _TracedRun(NamedTuple):
     key: object
     record: RunRecord
     narration: Narration
+
+
+def _answers_vote_request(event: Line, lines: Sequence[bytes]) -> bool:
+    return event.cause is not None and _VOTE_REQUEST in lines[event.cause + 1]
 
 
 class _ResumableScan(TraceScan):
@@ -93,7 +98,8 @@ class _ResumableScan(TraceScan):
             if (
                 event.kind not in _ROUTINE_KINDS
                 or marks & (REPLIES | OBSERVES)
-                or b'"last_log_term":' in line  # a vote request; a refusal may change no state
+                or _VOTE_REQUEST in line  # a refusal may change no state
+                or _answers_vote_request(event, lines)  # and neither does a vote that is late
                 or (marks & CHANGES and not FOLLOWED_FIELDS.isdisjoint(_decode_changes(line).delta))
             ):
                 self._summarize(event, number, line)
