@@ -104,7 +104,7 @@ draw:
   parameters.snapshot_every: [0, 20, 5, 2]
   parameters.trailing: [0, 0, 3]
   parameters.chunk: [1000, 1]
-  parameters.chunk_timeout: [0s, null]
+  parameters.chunk_timeout: [null, 0s]
   parameters.catch_up_rounds: [10, 0, 1]
   parameters.observe_commits: [false, true]
   bundled_raft_keep_alive:  # this name tells the loader to skip it for your own subclass
