@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import re
 from base64 import b64decode
-from itertools import count
 from pathlib import Path
 
 import pytest
@@ -91,7 +90,7 @@ def test_ctrl_c_prints_the_partial_result(
 def test_a_nondeterministic_run_is_inconclusive(
     splitbrain: Splitbrain, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(tossing, "TOSSES", count())
+    monkeypatch.setattr(tossing.LOGGER, "disabled", True)
     protocol = "protocol=tests.search.root_cause.tossing:Moody"
     done = splitbrain("decided", "tossed.yaml", "--seed", 1, "--set", protocol)
     assert done.exit_code == 4 and done.stdout.startswith("NOT REPEATABLE: tossed, seed 1")

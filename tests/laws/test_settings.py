@@ -139,7 +139,7 @@ TRIGGER = {
 }
 CALL = [{"at": "600ms", "client": "c1", "put": ["k1", "x"]}]
 TRAFFIC = {
-    "clients": Sample(3),
+    "clients": Sample(4),
     "loop": Sample("open", think=None, rate="20/s"),
     "think": Sample("150ms"),
     "rate": Sample("30/s", loop="open", think=None),
@@ -225,7 +225,6 @@ SECTIONS = {  # the loader's keys, their samples, and the scenario's keys for a 
     ),
 }
 KEY_EXCEPTIONS = {
-    "link.fifo is silent without latency": "a constant latency keeps the order anyway",
     "scenario.mistake is silent without link": "a seeded bug shows only under some faults",
     "nemesis.sole_roles is silent without max_down": "it also offers roles that are plain strings",
 }

@@ -30,7 +30,13 @@ def generate(seed):
             "check_quorum": choice([False, True]) and not experiment.bug,
         },
         "link": {"latency": "1ms..20ms", "loss": choice([0, 0.1])},
-        "traffic": {"think": "50ms", "mix": {"put": "100%"}, "client": {"timeout": "80ms"}},
+        "traffic": {
+            "clients": 1,
+            "keys": 10,
+            "think": "50ms",
+            "mix": {"put": "100%"},
+            "client": {"timeout": "80ms"},
+        },
         "metrics": ["elections"],
         "checks": [{"eventual-leader": {"bound": duration(experiment.bound)}}],
     }

@@ -72,6 +72,7 @@ VALUES = {
         "parameters.window": [1],
         "parameters.max_batch": [1],
         "parameters.batch": ["10ms", "200ms"],
+        "parameters.chunk_timeout": ["0s", "200ms"],
         "parameters.snapshot_every": [1, 10],
         "parameters.max_uncommitted": [1],
         "parameters.session_lifetime": ["1s"],

@@ -121,7 +121,6 @@ def violation_of(run):
         (KeepsLocksOnAbort, [HEALED_CUT], "n2/b, n3/b"),
         (KeepsLocksOnAbort, [{"at": "1100ms", "crash": "n3"}], "n2/c"),
         (KeepsLocksOnAbort, [HEALED_CUT, {"at": "3s", "crash": "n1"}], "n2/b"),
-        (KeepsLocksOnAbort, [HEALED_CUT, {"at": "2s", "link": "all", "loss": "95%"}], "n2/b, n3/b"),
         (KeepsReadLocks, [], "n2/a, n3/a"),
         (AbortsAfterRestart, [COORDINATOR_RESTARTS], "n2/a, n3/a"),
         (NeverTrustsAgain, [{"at": "1s", "pause": "n3"}], "n2/a"),
@@ -132,6 +131,18 @@ def test_bug_is_violated_where_the_correct_protocol_passes(protocol, faults, key
     assert f"cannot commit a transaction on {keys}, although" in violation_of(run)
     correct = sb.run(scenario_of("2pc", *faults), trace=False)
     assert correct.passed and any(one.is_extended for one in correct.conclusion.outcomes.values())
+
+
+def test_heavy_loss_hides_kept_locks_only_if_it_lasts_and_then_nothing_passes():
+    def run(protocol, **settings):
+        loss = {"at": "2s", "link": "all", "loss": "95%"}
+        return sb.run(scenario_of(protocol, HEALED_CUT, loss, **settings), trace=False)
+
+    assert run(KeepsLocksOnAbort).verdict == "unknown"
+    assert run("2pc").verdict == "unknown"
+    broken = run(KeepsLocksOnAbort, ends_in_calm=["faults"])
+    assert "cannot commit a transaction on n2/b, n3/b, although" in violation_of(broken)
+    assert run("2pc", ends_in_calm=["faults"]).passed
 
 
 def test_successes_on_other_keys_do_not_excuse_a_leak():

@@ -267,10 +267,14 @@ def test_auto_file_with_a_lasting_fault_needs_working_commands(cls):
 
 
 @pytest.mark.slow
-def test_auto_file_leaves_accuracy_under_a_loss_to_the_calm():
-    faults = [{"at": "1s", "link": "all", "loss": "30%"}, {"at": "2s", "crash": "n3"}]
-    scenario = sb.load({"protocol": own.Unforgiving, "faults": faults, "checks": "auto"})
-    assert check_ids(scenario) == ["strong-completeness", "eventual-strong-accuracy"]
+def test_auto_file_demands_accuracy_only_once_a_loss_has_ended():
+    loss, crash = {"at": "1s", "link": "all", "loss": "30%"}, {"at": "2s", "crash": "n3"}
+    written = {"protocol": own.Unforgiving, "checks": "auto"}
+    lasting = sb.load({**written, "faults": [loss, crash]})
+    assert "eventual-strong-accuracy" not in check_ids(lasting)
+
+    scenario = sb.load({**written, "faults": [{**loss, "for": "10s"}, crash]})
+    assert "eventual-strong-accuracy" in check_ids(scenario)
     assert sb.run(scenario, trace=False).verdict == "violated"
     assert sb.run(scenario, protocol=own.Watcher, trace=False).passed
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from itertools import count
 from pathlib import Path
 
 import pytest
@@ -86,7 +85,7 @@ def test_resampling_scripted_faults_identifies_them_as_the_cause() -> None:
 def test_a_nondeterministic_protocol_cannot_be_analyzed(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(tossing, "TOSSES", count())
+    monkeypatch.setattr(tossing.LOGGER, "disabled", True)
     with pytest.raises(NotReproducibleError, match="seed 1"):
         failure({**TOSSED, "protocol": f"{HERE}:Moody"})
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from itertools import count
+import logging
 from typing import Any
 
 from splitbrain.protocols.api import (
@@ -20,7 +20,7 @@ from splitbrain.protocols.api import (
 )
 
 OPTIONS = 12
-TOSSES = count()
+LOGGER = logging.getLogger(__name__)
 
 
 @timer
@@ -74,10 +74,11 @@ class Tosser:
 
 @process
 class Moody(Tosser):
-    """A nondeterministic variant that uses global state to fail only in its first run."""
+    """A variant that fails only once, through a library's state, which no run watches."""
 
     def toss(self, ctx: Context, t: Toss) -> None:
-        self.unlucky = next(TOSSES) == 0
+        self.unlucky = LOGGER.disabled
+        LOGGER.disabled = False
 
 
 @process

@@ -88,7 +88,7 @@ def test_options_subclass_that_release_0_7_recorded_is_still_decoded():
     old_fields = [
         (one.name, one.type, one.default)
         for one in fields(FlagOptions)
-        if one.name != "keep_alive_us"
+        if one.name not in ("keep_alive_us", "chunk_timeout_us")
     ]
     old = make_dataclass("FlagOptions", old_fields, frozen=True, slots=True)
     old.__module__ = __name__
