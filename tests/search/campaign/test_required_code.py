@@ -194,7 +194,8 @@ class Outer:
 )
 def test_only_the_handlers_that_an_event_can_reach_are_required(protocol, expected):
     nodes = dict.fromkeys(protocol, 1) if isinstance(protocol, dict) else 1
-    run = run_scenario(sb.load({}, protocol=protocol, nodes=nodes, duration="10ms"), 1)
+    idle = sb.load({}, protocol=protocol, nodes=nodes, duration="10ms", workload=[])
+    run = run_scenario(idle, 1)
     assert sorted({*names_in(required_code_fields(run)["required_code"]["handlers"])}) == expected
 
 
