@@ -160,7 +160,7 @@ def scenario_for(seed, view):
 def run_with_diary(seed, view):
     diary.__init__(Random(seed))
     # The nodes share the diary on purpose, which would keep the check from being evaluated.
-    with patch("splitbrain.scenarios.runner.depends_on_sharing", return_value=False):
+    with patch("splitbrain.scenarios.runner.describe_sharing", return_value=""):
         run = sb.run(scenario_for(seed, view), seed)
     assert run.error is None
     diary.heard |= {call.outcome.value for call in run.history if call.outcome}

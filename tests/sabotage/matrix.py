@@ -65,7 +65,7 @@ def load(name, scenario_name, defect):
 def run(name, scenario_name, seed, defect):
     CENSUS.clear()
     # The subclasses only write to the census, and to find that out would triple the cost.
-    is_only_written = patch("splitbrain.scenarios.runner.depends_on_sharing", return_value=False)
+    is_only_written = patch("splitbrain.scenarios.runner.describe_sharing", return_value="")
     with warnings.catch_warnings(), is_only_written:
         warnings.simplefilter("ignore")  # the census is global state, and defects have odd effects
         return sb.run(load(name, scenario_name, defect), seed, trace=False, raises=False)

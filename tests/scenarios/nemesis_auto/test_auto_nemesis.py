@@ -392,9 +392,9 @@ def test_clients_that_still_retry_after_the_faults_violate_progress():
 
 @pytest.mark.slow
 def test_load_that_must_succeed_is_not_made_harder():
-    once = {**RAFT["traffic"], "client": {"attempts": 1}}
-    timeouts = {one.traffic.options.timeout_us for one in drawn({**RAFT, "traffic": once})}
-    assert timeouts == {500 * sb.MS}
+    once = {**RAFT, "traffic": {**RAFT["traffic"], "client": {"attempts": 1}}}
+    timeouts = {one.traffic.options.timeout_us for one in drawn(once)}
+    assert timeouts == {sb.load(once).traffic.options.timeout_us}
 
 
 @pytest.mark.slow
@@ -406,7 +406,8 @@ def test_added_clients_take_no_name_of_a_node():
 @pytest.mark.slow
 def test_a_minority_of_seeds_keeps_the_load_or_adds_noise():
     scenarios = drawn(RAFT, range(100))
-    unchanged = [one for one in scenarios if one.raw["traffic"] == RAFT["traffic"]]
+    traffic = sb.load(RAFT).raw["traffic"]
+    unchanged = [one for one in scenarios if one.raw["traffic"] == traffic]
     noisy = [s for s in scenarios if any(isinstance(f, Link) and f.src == f.dst for f in s.faults)]
     assert 5 < len(unchanged) < 50 and 5 < len(noisy) < 50
 

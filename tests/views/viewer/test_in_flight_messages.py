@@ -37,7 +37,7 @@ def in_flight_counts(run: RunResult, **part: Any) -> Counter[tuple[str, str, str
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("end_us", [5_301_000, 4_003_000])
+@pytest.mark.parametrize("end_us", [5_281_000, 4_003_000])
 def test_in_flight_messages_match_the_event_queue(end_us: int) -> None:
     run = run_scenario(replace(load("raft-rolling-restarts"), duration_us=end_us), 1)
     waiting = Counter(
