@@ -28,6 +28,7 @@ def cases(protocol):
     original = with_timeouts_written(protocol)
     if protocol == "raft":
         original = edited(original, {"traffic.client.backoff": {"base": "20ms", "cap": "1s"}})
+        original = edited(original, {"traffic.bursts": []})  # only a long run assumes some
     for factor in FACTORS:
         # Rounding to microseconds reorders some of Raft's many events, and so its random draws.
         is_redrawn = protocol == "raft" and factor < 1

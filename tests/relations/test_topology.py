@@ -25,7 +25,6 @@ CANNOT_WORK = {
     "raft": {
         **dict.fromkeys(SHAPES, "no link"),
         **{f"latency {latency}": "election_timeout" for latency in LATENCIES},
-        "five regions": "election_timeout",
     },
     "2pc": {
         "ring": "no link",
