@@ -394,6 +394,7 @@ draw:
         traffic.think: 1ms..60ms
         parameters.snapshot_every: 2
         parameters.trailing: 0
+        parameters.chunk: 1000
         parameters.chunk_timeout: 0s
         faults+:
           - {at: 300ms, every: 500ms, repeat: 5, for: 200ms, crash: {role: follower, random: 1},
