@@ -38,7 +38,13 @@ RAW = {
     "protocol": "raft",
     "nodes": 3,
     "link": {"latency": "1ms..2ms"},
-    "traffic": {"clients": 2, "loop": "closed", "think": "10ms", "machine": "kv", "from": "1s"},
+    "traffic": {
+        "clients": 2,
+        "think": "10ms",
+        "keys": 10,
+        "from": "1s",
+        "client": {"timeout": "500ms"},
+    },
     "checks": ["linearizable"],
     "duration": "3s",
 }
