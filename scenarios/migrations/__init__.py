@@ -23,7 +23,9 @@ from splitbrain.scenarios.migrations.releases import (
     release_of,
 )
 from splitbrain.scenarios.migrations.table import STEPS
-from splitbrain.scenarios.reading.yaml import read_yaml, yaml_text
+from splitbrain.scenarios.model import SCRIPT
+from splitbrain.scenarios.reading.moves import lines_of
+from splitbrain.scenarios.reading.yaml import OneLine, read_yaml, yaml_text
 from splitbrain.scenarios.reading.yaml_events import UnreadableError
 
 
@@ -77,7 +79,12 @@ def with_release(data: Mapping[str, Any], release: Release = CURRENT) -> dict[st
 
 def scenario_text(data: Mapping[str, Any]) -> str:
     """Return the text of a scenario file that later releases can migrate."""
-    return yaml_text(with_release(data))
+    if not (script := data.get(SCRIPT)):
+        return yaml_text(with_release(data))
+    moves = [*map(OneLine, lines_of(script))]
+    others = {key: value for key, value in with_release(data).items() if key != SCRIPT}
+    script = {**script, "moves": moves} if isinstance(script, Mapping) else moves
+    return yaml_text({**others, SCRIPT: script})
 
 
 def migrated_text(text: str, version: str) -> str:

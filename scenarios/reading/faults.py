@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, fields
 
 from splitbrain.protocols.api import Inner
 from splitbrain.protocols.clients.service_client import ServiceClient
@@ -185,15 +185,19 @@ class FaultContext:
             known, what = self._known(self.kinds, messages=isinstance(fault, OneMessage))
             if fault.type not in known:
                 whose = f"{what} of {' or '.join(cls.__name__ for cls in self.kinds.classes)}"
-                raise unknown_name_error(fault.type, known, whose, ("type",))
+                raise unknown_name_error(fault.type, sorted(known), whose, ("type",))
+            names = [field.name for field in fields(known[fault.type])]
+            for name in fault.fields:
+                if name not in names:
+                    raise unknown_name_error(name, names, f"a field of {fault.type}", ("with",))
 
     def _lacks_commands(self) -> bool:
         if self.kinds is None:
             return False
         return not any(issubclass(cls, CommandKeys) for cls in self.kinds.classes)
 
-    def _known(self, kinds: Kinds, messages: bool) -> tuple[list[str], str]:
-        """Return the class names of the protocol's messages, or timers if ``messages`` is false.
+    def _known(self, kinds: Kinds, messages: bool) -> tuple[dict[str, type], str]:
+        """Return the protocol's messages by name, or its timers if ``messages`` is false.
 
         The second return value is "a message" or "a timer", for use in validation errors.
         """
@@ -207,5 +211,4 @@ class FaultContext:
         if self.traffic is not None:
             client = spec_of(kinds.client)
             classes += client.handlers if messages else client.timers
-        names = dict.fromkeys(cls.__name__ for cls in classes)
-        return sorted(names), "a message" if messages else "a timer"
+        return {cls.__name__: cls for cls in classes}, "a message" if messages else "a timer"

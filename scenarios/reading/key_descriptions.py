@@ -49,6 +49,8 @@ SCENARIO = {
     "release": "The release for which the file is written. splitbrain writes this key, and on "
     "loading fills in the defaults that have changed since. Draws and checks are always today's.",
     "loss_until": "The time at which the `loss` and `burst` of all links end. Default: never.",
+    "script": "The moves of a run, in order and without times. All other messages are held back "
+    "until the last move.",
     "episodes": "Whether some seeds of a campaign also search for deep safety bugs in episodes. "
     "Default: true under `nemesis: auto`, unless you list `faults`.",
     "ends_early": "Whether a run of a replicated log may end once every check is decided, if none "

@@ -39,6 +39,7 @@ from splitbrain.scenarios.reading.draw_syntax import (
     WHEN_OFF,
 )
 from splitbrain.scenarios.reading.graph_files import SUFFIXES
+from splitbrain.scenarios.reading.moves import HOLDS, OPTIONS_BY_VERB
 from splitbrain.scenarios.reading.scalar_fields import MAX_NODES, NAME, NODE_ID
 from splitbrain.scenarios.reading.scenario import KEYS
 from splitbrain.scenarios.traffic.parse import MAELSTROM_KEYS, TRAFFIC_KEYS
@@ -204,12 +205,23 @@ def _keys() -> dict[str, Schema]:
             _ref("positive_duration"),
             _mapping({"at": _ref("positive_duration")}, {"if_loss": _ref("probability")}),
         ),
+        "script": _script(),
         "episodes": {"type": "boolean"},
         "ends_early": {"type": "boolean"},
         "ends_in_calm": _list({"enum": [*ENDINGS]}),
     }
     nullable = {key: form if key == "protocol" else _any(form, _NULL) for key, form in keys.items()}
     return described(nullable, descriptions.SCENARIO)
+
+
+def _script() -> Schema:
+    forms = (
+        _mapping({verb: {}}, {key: {} for key in keys}) for verb, keys in OPTIONS_BY_VERB.items()
+    )
+    moves = _list(_any(*forms))
+    held = {"enum": [*HOLDS]}
+    settings = {"optional": {"type": "boolean"}, "hold": _any(held, _list(held))}
+    return _any(moves, _mapping({"moves": moves}, settings))
 
 
 def _draw() -> Schema:

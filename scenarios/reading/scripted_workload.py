@@ -134,7 +134,7 @@ def _calls_of(
     entry: Raw, traffic: Traffic, own_operations: Sequence[str], duration_us: int | None
 ) -> list[ScriptedCall]:
     commands = by_name(traffic.commands)
-    if "invoke" not in entry or "client" in entry:
+    if "invoke" not in entry:
         hint = f"write {format_flow(_respelled(entry, commands))}"
         raise FieldError(entry, "an entry with the keys at, node, invoke and with", hint=hint)
     name = str(entry["invoke"]).lower()
@@ -144,15 +144,18 @@ def _calls_of(
         error = unknown_name_error(entry["invoke"], names, "a client's command or an operation")
         hint = "name its state machine in `traffic.machine`" if name in COMMANDS else error.hint
         raise FieldError(error.given, error.allowed, path=("invoke",), hint=hint)
+    if "client" in entry and not is_client_name(entry["client"]):
+        raise FieldError(entry["client"], "a client, such as c1", path=("client",))
+    unnamed = {key: value for key, value in entry.items() if key != "client"}
     try:
-        item = parse_command_entry(entry, command, _parse_target, duration_us)
+        item = parse_command_entry(unnamed, command, _parse_target, duration_us)
     except FieldError as error:
         raise FieldErrors(_with_example(error.errors, entry, command)) from None
     client, server = (item.node, None) if is_client_name(item.node) else (None, item.node)
     return [
         ScriptedCall(
             item.at_us + index * item.every_us,
-            client or "",
+            entry.get("client", client or ""),
             call_of(item, command, index + 1),
             server,
         )

@@ -272,6 +272,10 @@ def _join_surrogates(text: str) -> str:
 _PLAIN = re.compile(r"[A-Za-z0-9]([\w./%+-]|[ ](?! |$))*", re.ASCII)
 
 
+class OneLine(dict[str, Any]):
+    """A mapping that `yaml_text` writes in flow style, even if it has collections in it."""
+
+
 def yaml_text(data: Any) -> str:
     """Serialize plain data as YAML 1.2, in key order, with innermost collections in flow style."""
     yaml = YAML(typ="safe", pure=True)
@@ -298,6 +302,9 @@ class _Representer(SafeRepresenter):
         """Write a shared value out each time, because the reader refuses aliases."""
         return True
 
+    def represent_one_line(self, data: Any) -> Any:
+        return self.represent_mapping("tag:yaml.org,2002:map", data, flow_style=True)
+
     def represent_str(self, data: Any) -> Any:
         """Quote all but plain words. ruamel.yaml itself quotes those that look like numbers."""
         if _PLAIN.fullmatch(data):
@@ -310,3 +317,4 @@ class _Representer(SafeRepresenter):
 
 
 _Representer.add_representer(str, _Representer.represent_str)
+_Representer.add_representer(OneLine, _Representer.represent_one_line)

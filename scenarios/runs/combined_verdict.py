@@ -6,7 +6,11 @@ from splitbrain._runtime.remarks import Kind, Remark, of_kind
 from splitbrain._runtime.text import join_first
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.failed_admin_operations import RejectionCount, optional_operations
-from splitbrain.scenarios.runs.idle_faults import excused_faults, idle_fault_problem
+from splitbrain.scenarios.runs.idle_faults import (
+    excused_faults,
+    idle_fault_problem,
+    impossible_move,
+)
 from splitbrain.sim.check.evidence import CHECKS_HOLD, Evidence, combine_results
 from splitbrain.sim.check.result import Obligation, Result, Unknown
 from splitbrain.sim.cluster import Cluster
@@ -30,8 +34,10 @@ def combine_verdict(
     # These come first, because they may also be why a check is inconclusive.
     for rule, reason in cluster.inconclusive.items():
         evidence.undecided(Obligation(rule, "runs"), reason)
+    if impossible := impossible_move(scenario, idle):
+        evidence.undecided(FAULTS_TAKE_EFFECT, impossible)
     evidence.include(checks, CHECKS_HOLD)
-    if len(idle) > len(excused_faults(scenario, idle)):
+    if not impossible and len(idle) > len(excused_faults(scenario, idle)):
         evidence.undecided(FAULTS_TAKE_EFFECT, str(idle_fault_problem(scenario, idle)))
     optional = optional_operations(scenario)
     never_succeeded = [
@@ -44,7 +50,7 @@ def combine_verdict(
         why = f"the checks hold, but an operation never succeeded: {texts}"
         evidence.undecided(OPERATIONS_SUCCEED, why)
     result = evidence.verdict()
-    if result.verdict == "unknown" and cluster.inconclusive:
+    if result.verdict == "unknown" and (cluster.inconclusive or impossible):
         return result
     # If the verdict is unchanged, prefer `checks`, which has the checks' own counts.
     return checks if result.verdict == checks.verdict else result
@@ -55,6 +61,8 @@ def list_problems(
 ) -> list[Remark]:
     """List the reasons why a run or its checks are inconclusive, the main one first."""
     problems = of_kind(Kind.PROBLEM, cluster.inconclusive.values())
+    if isinstance(verdict, Unknown) and (impossible := impossible_move(scenario, idle)):
+        return [*problems, Remark(impossible, Kind.PROBLEM)]  # the checks' doubts follow from it
     for result in results:
         if isinstance(result, Unknown):
             problems.append(result.problem or Remark(result.why, Kind.PROBLEM))

@@ -12,12 +12,14 @@ from dataclasses import replace
 
 from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain._runtime.text import join_first
-from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.model import SCRIPT, Scenario
 from splitbrain.scenarios.process.class_under_test import under_test
+from splitbrain.scenarios.reading.moves import parse_script
 from splitbrain.scenarios.runs.caveats import Caveat
 from splitbrain.sim.faults.describe import describe
 from splitbrain.sim.faults.faults import Fault
 from splitbrain.sim.faults.usage import Usage
+from splitbrain.sim.validation import format_flow
 
 
 def excused_faults(scenario: Scenario, idle: Sequence[Usage]) -> list[Usage]:
@@ -51,6 +53,20 @@ def idle_fault_problem(scenario: Scenario, idle: Sequence[Usage]) -> Remark:
             return replace(problem, advice=f"to accept that, pass `{problem.options}`")
     each = "it" if len(idle) == 1 else "each"
     return Remark(reason, Kind.PROBLEM, advice=f"change {each}, or give it `optional: true`")
+
+
+def impossible_move(scenario: Scenario, idle: Sequence[Usage]) -> str:
+    """Name the first move of a script that could not be made, or return "" if there is none."""
+    if not idle or not (script := scenario.written.get(SCRIPT)):
+        return ""
+    first = min(idle, key=lambda usage: usage.fault.at_us)
+    moves = parse_script(script).moves
+    move = next((move for move in moves if move.at_us >= first.fault.at_us), None)
+    if move is None or first.is_injected:
+        return ""
+    number = int(move.path[-1]) + 1
+    reason = f"move {number} of the script, {format_flow(move.line)}, cannot be made"
+    return f"{reason}; {first.instead}" if first.instead else reason
 
 
 def _describe(idle: Sequence[Usage]) -> str:

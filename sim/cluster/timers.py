@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from splitbrain.protocols.step import validate_value
 from splitbrain.sim.cluster.node_state import NodeState, TimerState
 from splitbrain.sim.cluster.step import FIRING, on_timer_due
@@ -60,13 +62,14 @@ def timers_by_deadline(node: NodeState, kind: str = "") -> list[TimerState]:
     return sorted(waiting, key=lambda timer: (timer.due, timer.key))
 
 
-def fire_timer_early(node: NodeState, kind: str = "", skip: int = 0) -> bool:
+def fire_timer_early(node: NodeState, is_meant: Callable[[object], bool], skip: int = 0) -> bool:
     """Fire a pending timer early, and return False if no timer matches.
 
-    The pending timers are sorted by deadline and, if ``kind`` is given, filtered by class name.
+    The pending timers are sorted by deadline and filtered by ``is_meant``, which gets a value.
     The first ``skip`` timers are passed over, and the next one fires.
     """
-    selected = timers_by_deadline(node, kind)[skip : skip + 1]
+    meant = [timer for timer in timers_by_deadline(node) if is_meant(timer.value)]
+    selected = meant[skip : skip + 1]
     if not selected:
         return False
     timer = selected[0]

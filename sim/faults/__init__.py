@@ -9,6 +9,7 @@
   `node_effects` and `network_effects` apply it, and `usage` counts what it affected.
 * `network_faults` and `replays` have the network rules, and `in_flight` the operations on in-flight
   messages.
+  `selection` matches messages and timers by class and fields.
   `message_reach` tracks which nodes their messages were for.
 * `records` derives from those counts whether each fault acted, and when it was over. Checks and
   reports read only these records. `recorded` rebuilds the counts from a trace.

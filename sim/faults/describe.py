@@ -41,6 +41,7 @@ from splitbrain.sim.faults.faults import (
 from splitbrain.sim.faults.targets import loopback_node
 from splitbrain.sim.faults.triggers import is_mid_step_crash
 from splitbrain.sim.units import format_duration, format_seconds
+from splitbrain.sim.validation import format_flow
 
 _ALL = (Target("all"),)
 FULL_DISK_CRASH = ": storing something crashes the node"
@@ -295,12 +296,17 @@ def _describe_twin(fault: Twin, style: _Style) -> str:
     return style.timed(fault, f"{_format_targets(fault.targets)} {have} a twin: {sides}")
 
 
+def _format_fields(fault: Fire | OneMessage) -> str:
+    return f" with {format_flow(fault.fields)}" if fault.fields else ""
+
+
 def _describe_early_timer(fault: Fire, style: _Style) -> str:
     kind = f" {fault.type}" if fault.type else ""
     each = "each of " if _are_targets_plural(fault.targets) else ""
     timer = f"the next{kind} timer"
     if fault.skip:
         timer = f"the last of the next {fault.skip + 1}{kind} timers"
+    timer += _format_fields(fault)
     return style.instant(fault, f"{timer} of {each}{_format_targets(fault.targets)} goes off early")
 
 
@@ -488,7 +494,7 @@ def _describe_replay(fault: OneMessage, style: _Style, kind: str, ends: str) -> 
     which = f"old{kind} messages"
     if fault.times != ALL_MESSAGES:
         which = f"an old{kind} message" if fault.times == 1 else f"{fault.times} {which}"
-    which += _format_skip_count(fault.skip)
+    which += _format_fields(fault) + _format_skip_count(fault.skip)
     verb = "comes" if fault.times == 1 else "come"
     return style.timed(fault, f"{which} {ends} {verb} again just after the receiver sends")
 
@@ -509,7 +515,7 @@ def _describe_message_fault(fault: OneMessage, style: _Style) -> str:
         "deliver": f"arrive{'' if many else 's'} at once",
         "duplicate": f"come{'' if many else 's'} twice, {style.duration(fault.by_us)} apart",
     }[fault.does]
-    which = first + _format_skip_count(fault.skip)
+    which = first + _format_fields(fault) + _format_skip_count(fault.skip)
     if fault.in_flight:
         return style.instant(fault, f"{which} in flight {ends} {does}")
     return style.timed(fault, f"{which} {ends} {does}")

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 from splitbrain.sim.cluster.in_flight import list_in_flight_messages
 from splitbrain.sim.faults.faults import OneMessage
 from splitbrain.sim.faults.network_faults import OnHit, Pairs, ignore_hit, message_verdict
+from splitbrain.sim.faults.selection import describe_choices, describe_value, selects
 
 if TYPE_CHECKING:
     from splitbrain.sim.cluster import Cluster
@@ -20,7 +21,7 @@ def apply_fault_to_in_flight(
         message
         for message in list_in_flight_messages(cluster)
         if (message.envelope.src, message.envelope.dst) in pairs
-        and fault.type in ("", type(message.envelope.message).__name__)
+        and selects(fault, message.envelope.message)
     ]
     chosen = matching[fault.skip : fault.skip + fault.times]
     for message in chosen:
@@ -34,3 +35,11 @@ def apply_fault_to_in_flight(
         else:
             message.duplicate(fault.by_us)
     return len(chosen)
+
+
+def describe_in_flight(cluster: Cluster, pairs: Pairs) -> str:
+    """List the messages in flight, first those on the links ``pairs``."""
+    envelopes = [message.envelope for message in list_in_flight_messages(cluster)]
+    envelopes.sort(key=lambda one: (one.src, one.dst) not in pairs)
+    texts = (f"{describe_value(one.message)} from {one.src} to {one.dst}" for one in envelopes)
+    return f"messages in flight: {describe_choices(texts)}"

@@ -19,6 +19,7 @@ from splitbrain.sim.cluster.network_rules import (
     Verdict,
 )
 from splitbrain.sim.faults.faults import DEFAULT_REORDER_US, Link, OneMessage
+from splitbrain.sim.faults.selection import selects
 
 Pairs = frozenset[tuple[NodeId, NodeId]]
 Groups = Sequence[Sequence[NodeId]]
@@ -217,7 +218,7 @@ class MessageFaultRule(FaultRule):
         fault = self.fault
         if stage == "due" or (envelope.src, envelope.dst) not in self.pairs:
             return PASS
-        if fault.type and type(envelope.message).__name__ != fault.type:
+        if not selects(fault, envelope.message):
             return PASS
         self.seen += 1
         if not fault.skip < self.seen <= fault.skip + fault.times:

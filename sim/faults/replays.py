@@ -20,6 +20,7 @@ from splitbrain.sim.cluster import Cluster
 from splitbrain.sim.cluster.network_rules import PASS, Duplicate, Envelope, Stage, Verdict
 from splitbrain.sim.faults.faults import OneMessage
 from splitbrain.sim.faults.network_faults import LinkRule, Pairs
+from splitbrain.sim.faults.selection import selects
 
 RECENT = 8
 """How many of the latest messages are kept, for each receiver and type."""
@@ -110,7 +111,7 @@ class ReplayRule(LinkRule):
             return
         if src == dst and (src, dst) not in self._pairs:
             return
-        if self._fault.type not in ("", kind.__name__):
+        if not selects(self._fault, envelope.message):
             return
         by_type = self.kept.setdefault(dst, {})
         if kind not in by_type:

@@ -35,5 +35,5 @@ def is_delivery(fault: Fault) -> bool:
 
 def _is_move(fault: Fault) -> bool:
     if isinstance(fault, OneMessage):
-        return fault.in_flight
+        return fault.in_flight or (fault.does == "drop" and fault.times == 1)  # a lost answer
     return isinstance(fault, Fire | Crash | Restart | Recover)

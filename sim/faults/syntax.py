@@ -206,6 +206,15 @@ def _parse_parameters(value: object) -> Map[str, Any]:
     raise FieldError(value, _SOME_PARAMETERS)
 
 
+_SOME_FIELDS = "a mapping of fields such as {term: 2}"
+
+
+def _parse_fields(value: object) -> Map[str, Any]:
+    if isinstance(value, Mapping):
+        return cast("Map[str, Any]", freeze_data(value))
+    raise FieldError(value, _SOME_FIELDS)
+
+
 # -- options that are written even with their default value ---------------------------------------
 
 
@@ -340,9 +349,11 @@ _PPM = _integer_option(
 
 _MESSAGE_ACTIONS = ("drop", "delay", "duplicate", "deliver", "replay")
 _SPARE_LOOPBACK = _flag_option("spare_loopback")
+_FIELDS = Option("with", "fields", _parse_fields, thaw_data, {"type": "object"}, _SOME_FIELDS)
 _MESSAGE_OPTIONS = (
     _choice_option("does", "does", _MESSAGE_ACTIONS, needed=True),
     _identifier_option("type", "a message class name such as RequestVote"),
+    _FIELDS,
     _duration_option("by", "by_us", shown=_action_takes_delay),
     _integer_option("skip", 0, "a whole number of messages, at least 0"),
     Option(
@@ -358,6 +369,7 @@ _MESSAGE_OPTIONS = (
 )
 _FIRE_OPTIONS = (
     _identifier_option("type", "a timer class name such as ElectionTimeout"),
+    _FIELDS,
     _integer_option("skip", 0, "a whole number of timers, at least 0"),
 )
 

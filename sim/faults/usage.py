@@ -38,6 +38,7 @@ class Usage:
     ``link_ends`` are the nodes that the ``from`` and the ``to`` of a fault on links selected.
 
     ``is_unread`` marks damage to a disk that no restart has read.
+    ``instead`` lists the messages or timers that there were, if a fault has not found its own.
 
     To learn whether a fault acted and when it ended, read its `~records.FaultRecord` instead.
     """
@@ -61,6 +62,7 @@ class Usage:
     is_unread: bool = field(default=False, repr=False, compare=False)
     late_timers: tuple[LateTimer, ...] = field(default=(), repr=False, compare=False)
     link_ends: LinkEnds | None = field(default=None, repr=False, compare=False)
+    instead: str = field(default="", repr=False, compare=False)
 
     def cuts(self, src: NodeId, dst: NodeId) -> bool:
         """Return whether a network fault applies to the messages from one node to another."""

@@ -86,6 +86,9 @@ def _fault_errors(fault: f.Fault) -> Iterator[FieldError]:
     ):
         allowed = "one sender: on a real cluster, each node counts only its own messages"
         yield FieldError("several", allowed, path=("message",))
+    if isinstance(fault, f.OneMessage) and fault.fields:
+        allowed = "no `with`: on a real cluster, messages are selected only by their type"
+        yield FieldError("with", allowed, path=("with",))
     if isinstance(fault, f.OneMessage) and fault.in_flight:
         allowed = "false: on a real cluster, messages already in flight cannot be selected"
         yield FieldError(True, allowed, path=("in_flight",))

@@ -105,7 +105,9 @@ def falsely_suspected(size: int, rounds: int, seed: int, *, is_periodic: bool) -
     rng = Random(seed)
     for number in range(0 if is_periodic else rounds):
         cluster.run_until(number * MS)
-        cluster.nodes[rng.choice(nodes)].fire_timer_early("BeatDue")
+        cluster.nodes[rng.choice(nodes)].fire_timer_early(
+            lambda timer: type(timer).__name__ == "BeatDue"
+        )
     cluster.run_until(timeout_us)
     suspected = {peer for node in nodes[1:] for _, peer in cluster.nodes[node].process.suspected}
     return len(suspected - {nodes[0]})

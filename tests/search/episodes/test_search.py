@@ -21,8 +21,8 @@ def first_find(scenario, seeds=range(1, 5), steps=2_000):
     return None
 
 
-def faults_of(outcome, key):
-    return [fault for fault in outcome.script["faults"] if key in fault]
+def moves_of(script, key):
+    return [move for move in script["script"]["moves"] if key in move]
 
 
 @pytest.mark.parametrize(
@@ -65,7 +65,7 @@ def test_class_that_may_rely_on_timing_gets_no_episodes(name):
 @pytest.mark.parametrize("name", ["BoldLease", "BoldLeaseWithClock"])
 def test_early_timeout_convicts_a_class_that_allows_it(name):
     outcome = first_find(sb.load(f"{OWN}:{name}"))
-    assert faults_of(outcome, "fire") and not outcome.needs_early_timeout
+    assert moves_of(outcome.script, "fire") and not outcome.needs_early_timeout
 
 
 @pytest.mark.parametrize("name", ["Lease", "InheritsClockAndAddsTimer"])
@@ -75,7 +75,7 @@ def test_early_timeout_only_casts_doubt_on_an_undeclared_class(name):
 
 def test_find_that_fails_on_time_convicts_an_undeclared_class():
     outcome = first_find(sb.load(f"{OWN}:NeverReleases"))
-    assert not outcome.needs_early_timeout and not faults_of(outcome, "fire")
+    assert not outcome.needs_early_timeout and not moves_of(outcome.script, "fire")
     assert sb.run(outcome.script, trace=False).verdict.verdict == "violated"
 
 
@@ -93,7 +93,7 @@ def test_episodes_stay_within_the_assumptions(assumptions, is_found):
     outcome = first_find(sb.load(f"{OWN}:Counter", assumptions=assumptions))
     assert (outcome is not None) == is_found
     if is_found:
-        assert all(fault.get("does") != "duplicate" for fault in outcome.script["faults"])
+        assert not moves_of(outcome.script, "keep")
 
 
 @pytest.mark.parametrize(("second_call", "is_found"), [("50ms", True), ("500ms", False)])
@@ -105,7 +105,7 @@ def test_undeclared_class_is_convicted_only_with_the_users_calls_on_time(second_
     script = play_episodes(sb.load(f"{OWN}:TakesWithoutAsking", workload=workload), 1, 500).script
     assert (script is not None) == is_found
     if is_found:
-        assert [call["at"] for call in script["workload"]] == ["10ms", "50ms"]
+        assert [call.at_us for call in sb.load(script).workload] == [10 * sb.MS, 50 * sb.MS]
 
 
 def test_exception_in_a_handler_is_a_find():
@@ -117,7 +117,7 @@ def test_script_keeps_the_users_overrides():
     workload = [{"at": "1ms", "every": "1ms", "times": 4, "node": "n4", "invoke": "Count"}]
     script = first_find(sb.load(f"{OWN}:Counter", nodes=4, workload=workload)).script
     assert script["nodes"] == 4
-    assert {call["node"] for call in script["workload"]} == {"n4"}
+    assert {call.node for call in sb.load(script).workload} == {"n4"}
 
 
 @pytest.mark.parametrize(

@@ -85,7 +85,7 @@ def test_requests_are_repeated_within_the_attempts_and_assumptions(
     world = World(Stage.of(search.for_seed(1), 1, search), holds_own_messages=False)
     world.boot()
     start, adversary = world.save(), Adversary(world, Random(1), BUSY_CLIENTS)
-    moves, lost_answers = [], []
+    moves, n_lost_answers = [], 0
     for _ in range(20):
         world.load(start)
         adversary.draw_habits()
@@ -93,9 +93,9 @@ def test_requests_are_repeated_within_the_attempts_and_assumptions(
         for _ in range(5):
             adversary.play_episode()
         moves += world.moves()
-        lost_answers += world.outside.lost_answers
+        n_lost_answers += world.outside.n_lost_answers
     assert any(isinstance(move, Retry) for move in moves) == retries
-    assert bool(lost_answers) == loses_answers
+    assert bool(n_lost_answers) == loses_answers
 
 
 def test_find_of_an_undeclared_class_convicts_it_with_other_nodes_in_its_roles(monkeypatch):
@@ -106,7 +106,7 @@ def test_find_of_an_undeclared_class_convicts_it_with_other_nodes_in_its_roles(m
         outcome = play_episodes(search, seed, 2_000)
         if outcome.script is None or outcome.needs_early_timeout:
             continue
-        assert not any("fire" in fault for fault in outcome.script["faults"])
+        assert not any("fire" in move for move in outcome.script["script"]["moves"])
         assert sb.run(outcome.script, trace=False).verdict.verdict == "violated"
         with monkeypatch.context() as patch:
             patch.setattr("splitbrain.search.episodes.recasting._DRAWS", 0)

@@ -18,7 +18,7 @@ from typing import Any
 from splitbrain.scenarios.checks.violation_kinds import current_kind
 from splitbrain.scenarios.loader import from_value, read_raw
 from splitbrain.scenarios.migrations import scenario_text
-from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.model import SCRIPT, Scenario
 from splitbrain.scenarios.reading.calm_endings import key_of_listed
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.reading.setting_paths import values_at, with_values
@@ -94,17 +94,18 @@ def scenario_of_seed(scenario: Scenario, seed: int, stored: Raw | None) -> Scena
     """
     if stored is None or not changed_paths(stored, _resolve(scenario, seed)):
         return scenario
+    loaded = from_value(stored, scenario.source)
     return replace(
-        from_value(stored, scenario.source),
+        loaded,
         metrics=scenario.metrics,
-        completion=scenario.completion,
+        completion=loaded.completion if stored.get(SCRIPT) else scenario.completion,
         from_auto_nemesis=scenario.for_seed(seed).from_auto_nemesis,
     )
 
 
 def _resolve(scenario: Scenario, seed: int) -> dict[str, Any]:
     drawn = scenario.for_seed(seed)
-    raw = {**drawn.raw, "seeds": [seed]}
+    raw = {**drawn.stored, "seeds": [seed]}
     if drawn.nemesis is not None:
         plan = full_plan(drawn, Cluster(seed=seed, topology=drawn.topology))
         # A listed fault must take effect unless it is optional, which a drawn one need not.

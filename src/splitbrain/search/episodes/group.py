@@ -204,7 +204,7 @@ class Group:
     def _is_refused(self, before: Saved) -> bool:
         """Return whether the call since ``before`` has failed. A lost answer may be a refusal."""
         world = self.world
-        if world.outside.lost_answers != before.outside.lost_answers:
+        if world.outside.n_lost_answers != before.outside.n_lost_answers:
             return True
         outcomes = (record.outcome for record in world.operations[len(before.operations) :])
         return any(outcome is not None and outcome.kind != "ok" for outcome in outcomes)

@@ -32,6 +32,7 @@ from splitbrain.protocols.step import (
     snapshot,
 )
 from splitbrain.protocols.values import NodeId, Signed, make_signed
+from splitbrain.scenarios.reading.moves import LATENCY_US, MOVE_US
 from splitbrain.scenarios.traffic.client_processes import Directions, client_process
 from splitbrain.scenarios.traffic.declared_callers import is_caller
 from splitbrain.search.episodes.callers import ENDED, CallerState, next_yield
@@ -54,10 +55,6 @@ from splitbrain.sim.rng import Streams
 
 T = TypeVar("T")
 
-MOVE_US = 10
-"""The time from one move to the next."""
-LATENCY_US = 1
-"""The latency of every link, which only the clients' messages experience."""
 _NEVER_US = 1 << 62
 _MAX_STEPS_PER_MOVE = 2_000
 _MAX_OPERATIONS = 100  # only a caller that loops makes so many
@@ -77,14 +74,6 @@ class Path(NamedTuple):
     move: Move
 
 
-class LostAnswer(NamedTuple):
-    """A message to a client that was lost just before it would have arrived, at ``at_us``."""
-
-    at_us: int
-    src: NodeId
-    dst: NodeId
-
-
 class Outside(NamedTuple):
     """What the clients and callers have been told to do, and how far they have come.
 
@@ -99,7 +88,7 @@ class Outside(NamedTuple):
     clients: Mapping[Invocation, NodeId] = {}
     directions: Mapping[int, NodeId] = {}
     unheard: frozenset[NodeId] = frozenset()
-    lost_answers: tuple[LostAnswer, ...] = ()
+    n_lost_answers: int = 0
     callers: tuple[CallerState, ...] = ()
 
 
@@ -337,10 +326,9 @@ class World(Context):
         self._set_outside(outside)
         return client
 
-    def _lose_answer(self, src: NodeId, client: NodeId) -> None:
-        lost = (*self.outside.lost_answers, LostAnswer(self.now_us + LATENCY_US, src, client))
-        unheard = self.outside.unheard - {client}
-        self.outside = self.outside._replace(unheard=unheard, lost_answers=lost)
+    def _lose_answer(self, client: NodeId) -> None:
+        unheard, n_lost = self.outside.unheard - {client}, self.outside.n_lost_answers + 1
+        self.outside = self.outside._replace(unheard=unheard, n_lost_answers=n_lost)
 
     def _set_caller(self, index: int, caller: CallerState) -> None:
         callers = self.outside.callers
@@ -473,7 +461,7 @@ class World(Context):
             self.pending.append(Sent(number, cause, src, dst, message))
             return
         if dst in self.outside.unheard:
-            self._lose_answer(src, dst)
+            self._lose_answer(dst)
             return
         self._n_in_transit += 1
         due_us = self.now_us if src == dst else self.now_us + LATENCY_US

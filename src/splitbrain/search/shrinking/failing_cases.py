@@ -7,8 +7,9 @@ from dataclasses import dataclass
 
 from splitbrain.scenarios.checks.recovery import recovers
 from splitbrain.scenarios.checks.violation_kinds import failures
-from splitbrain.scenarios.model import ENDS_EARLY, Scenario
+from splitbrain.scenarios.model import ENDS_EARLY, SCRIPT, Scenario
 from splitbrain.scenarios.reading.calm_endings import key_of_listed
+from splitbrain.scenarios.reading.moves import lines_of
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.search.shrinking.candidates import Case, Raw
@@ -53,6 +54,12 @@ def explicit_scenario(run: RunResult, check: str) -> Raw:
         if run.calm is not None and check not in unbounded:  # without them there would be no calm
             kept += unbounded
         checks = [one for one, name in zip(checks, names, strict=True) if name in kept]
+    if script := run.scenario.written.get(SCRIPT):
+        # A corrected class may be unable to make some move, and must then pass.
+        settings = script if isinstance(script, Mapping) else {}
+        optional = {**settings, "optional": True, "moves": lines_of(script)}
+        written = {key: value for key, value in run.scenario.written.items() if key != "metrics"}
+        return {**written, "seeds": [run.seed], "checks": checks, SCRIPT: optional}
     faults = serialize_plan(run.initial_plan_to_write.sorted())
     raw |= key_of_listed(run.scenario, run.initial_plan)
     return {**raw, "faults": faults, "seeds": [run.seed], "checks": checks}

@@ -18,7 +18,7 @@ the class that a user's class extends, if it passes the original. The passes:
 * Replace random loss with faults that drop particular messages, and roles with named nodes.
 * Make faults shorter and triggers fire less often, and replace times with round numbers.
 
-A script, which plays a run move by move, only loses moves. It keeps its holds, times and calm.
+A script, which plays a run move by move, only loses moves. It keeps its calm.
 """
 
 from __future__ import annotations
@@ -31,9 +31,10 @@ from functools import partial
 from itertools import chain
 from typing import Any
 
-from splitbrain.scenarios.model import Scenario
+from splitbrain.scenarios.model import SCRIPT, Scenario
 from splitbrain.scenarios.process.command_scenarios import has_commands
 from splitbrain.scenarios.process.profiles import without_defaults
+from splitbrain.scenarios.reading.moves import joined_lines, lines_of, parse_script, split_line
 from splitbrain.scenarios.runs.fitting_record import is_general_search
 from splitbrain.scenarios.runs.needed_results import arguments_equal_to_results
 from splitbrain.scenarios.traffic.client_nodes import FinalReads
@@ -50,9 +51,8 @@ from splitbrain.search.shrinking.configuration import ConfigurationShrinker
 from splitbrain.search.shrinking.message_losses import with_explicit_losses
 from splitbrain.search.shrinking.workload import expand_workload, with_lowest_client_numbers
 from splitbrain.sim.explore.shrink import ddmin, minimize_integer, thin_out
-from splitbrain.sim.faults.faults import Fault, Hold
+from splitbrain.sim.faults.faults import Fault
 from splitbrain.sim.faults.plan import Plan, serialize_plan
-from splitbrain.sim.faults.script import script_end_us
 from splitbrain.sim.units import format_duration, parse_duration
 
 MAX_KEPT_DROPS = 3  # beyond this, a loss rate is easier to read than individual dropped messages
@@ -100,7 +100,7 @@ class Shrinker:
     @property
     def passes(self) -> Sequence[Callable[[], None]]:
         """The shrinking passes in order, with the largest reductions first."""
-        if script_end_us(self.faults):
+        if self.best.raw.get(SCRIPT):
             return (self.drop_moves,)
         return (
             self.replace_simpy_processes,
@@ -136,7 +136,7 @@ class Shrinker:
 
     def try_scenario(self, raw: Raw, other_seeds: bool = False) -> bool:
         """Try a candidate scenario. If it still fails, adopt it and return True."""
-        raw = without_defaults(raw)
+        raw = raw if raw.get(SCRIPT) else without_defaults(raw)  # a script assumes no load
         if raw == self.best.raw:
             return False
         ask = self.tries.search if other_seeds else self.tries.attempt
@@ -160,22 +160,21 @@ class Shrinker:
     # -- passes -------------------------------------------------------------------------------
 
     def drop_moves(self) -> None:
-        """Remove the moves of a script that had no effect, and then any that it does not need.
+        """Remove the moves of a script that its failure does not need.
 
-        The latter is tried only for a failure within the script. In the calm, chance could make up
-        for a missing move, and the story would no longer show it.
+        That is tried only for a failure within the script. In the calm, chance could make up for a
+        missing move, and the story would no longer show it.
         """
-        end_us = script_end_us(self.faults)
-        holds = [fault for fault in self.faults if isinstance(fault, Hold)]
-        if (run := self.tries.run_of(self.best)) is not None:
-            acted = (one for one in run.fault_records if one.acted and one.fault not in holds)
-            in_time = [one.fault for one in acted if one.began_us <= self.best.time_us]
-            if len(holds) + len(in_time) < len(self.faults):
-                self.try_faults((*holds, *in_time))
-        if self.best.time_us < end_us:
-            self.tries.fails_before_us = end_us
-            moves = [fault for fault in self.faults if fault not in holds]
-            ddmin(moves, lambda fewer: self.try_faults((*holds, *fewer)))
+        script = self.best.raw[SCRIPT]
+
+        def try_lines(lines: list[Raw]) -> bool:
+            fewer = {**script, "moves": joined_lines(lines)}
+            self.tries.fails_before_us = parse_script(fewer).end_us
+            return self.try_scenario({**self.best.raw, SCRIPT: fewer})
+
+        lines = [single for line in lines_of(script) for single in split_line(line)]
+        if self.best.time_us < parse_script(script).end_us:
+            ddmin(lines, try_lines)
 
     def replace_simpy_processes(self) -> None:
         """Replace the SimPy processes by their faults and operations, which can then shrink."""
