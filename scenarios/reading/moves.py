@@ -34,6 +34,7 @@ LATENCY_US = 1
 OWN, CLIENTS = HOLDS = ("own", "clients")
 """What a script can hold back too: a node's messages to itself, and those from and to clients."""
 
+_NODE_KEYS = ("from", "to", "fire", "restart", "crash", "recover")
 _MESSAGE_KEYS = ("from", "to", "with", "skip")
 OPTIONS_BY_VERB: Mapping[str, tuple[str, ...]] = {
     "deliver": (*_MESSAGE_KEYS, "keep", "crash_after"),
@@ -50,11 +51,11 @@ _VERBS = f"a move: {', '.join(OPTIONS_BY_VERB)}"
 
 
 class Move(NamedTuple):
-    """One step of a script. A line that lists several senders or receivers has one for each pair.
+    """One step of a script. A line that lists several nodes has one for each.
 
     Attributes:
         path: Where its line is in the key ``script``.
-        line: That line, with only this step's sender and receiver.
+        line: That line, with only this step's nodes.
         faults: The entries of ``faults`` that stand for it.
         calls: The entries of ``workload`` that do.
     """
@@ -161,7 +162,7 @@ def _check_options(verb: str, fields: Fields) -> None:
     """Check what only a move has. The parsers of the faults and of the workload check the rest."""
     line = fields.value
     fields.read_optional("keep", parse_flag, False)
-    for key in ("from", "to"):
+    for key in _NODE_KEYS:
         if line.get(key) == []:
             fields.errors.append(FieldError([], "at least one node", path=(key,)))
     if fields.read_optional("lose_answer", parse_flag, False) and "client" not in line:
@@ -180,8 +181,8 @@ def _key_of_stepping_node(verb: str) -> str:
 
 
 def split_line(line: Mapping[str, Any]) -> Iterator[Raw]:
-    """Yield a line for each pair of a sender and a receiver that it lists, or else the line."""
-    listed = {key: line[key] for key in ("from", "to") if isinstance(line.get(key), list)}
+    """Yield a line for each node that a line lists, or for each pair of a sender and a receiver."""
+    listed = {key: line[key] for key in _NODE_KEYS if isinstance(line.get(key), list)}
     for nodes in product(*listed.values()):
         yield {**line, **dict(zip(listed, nodes, strict=True))}
 

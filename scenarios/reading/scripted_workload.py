@@ -47,7 +47,7 @@ from splitbrain.sim.validation import (
 )
 
 _SYNONYMS = {"write": "put", "set": "put", "read": "get"}
-_KEYS_WITHOUT_LOAD = {"client", "machine", "workload", "balance", "keys", "pinned"}
+KEYS_WITHOUT_LOAD = {"client", "machine", "workload", "balance", "keys", "pinned"}
 """The keys of ``traffic`` that also apply to a script, and so ask for no generated operations."""
 
 
@@ -89,7 +89,7 @@ def read_scripted(written: Raw, read: Callable[[Raw], Scenario]) -> Scenario:
             calls += (_Call(index, call) for call in of_entry)
         except FieldError as error:
             errors += error.with_path_prefix("workload", index).errors
-    has_load = section is not None and not (section and section.keys() <= _KEYS_WITHOUT_LOAD)
+    has_load = section is not None and not (section and section.keys() <= KEYS_WITHOUT_LOAD)
     key = "also" if has_load and not traffic.calls else "calls"
     n_earlier = len(getattr(traffic, key))
     calls = _with_clients(calls, traffic, taken=len(traffic.names) if has_load else 0)

@@ -159,3 +159,9 @@ def read_run(path: Path) -> StoredRun:
     stored = StoredRun(file, read_trace(file), read_result(file.parent))
     pin_hash_seed((stored.result or {}).get("hash_seed"))
     return stored
+
+
+def describe_unscripted(folder: object) -> str:
+    """Say that a stored counterexample of the model checker cannot be simulated."""
+    command = shell.join(("splitbrain", "replay", str(folder)))
+    return f"no script stands for this counterexample of `explore`, so only `{command}` repeats it"

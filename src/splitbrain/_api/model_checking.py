@@ -43,7 +43,9 @@ from splitbrain.search.model_checking.models import (
     load_to_explore,
 )
 from splitbrain.search.model_checking.replay import Search, located_in, replay_path
-from splitbrain.sim.check.result import Result
+from splitbrain.search.model_checking.scripts import confirmed_run, needs_forbidden_timer
+from splitbrain.sim.check.evidence import Evidence
+from splitbrain.sim.check.result import Obligation, Result, Violated
 from splitbrain.sim.explore import explorer
 from splitbrain.sim.explore.iterative_bounds import explore_with_growing_bounds
 from splitbrain.sim.explore.model import Model, OmittedCheck
@@ -55,6 +57,11 @@ from splitbrain.sim.explore.state import State
 Invariant = str | Callable[[State], object] | Property
 """A predicate on global states, its ``module:function`` reference, or a named property."""
 
+_FORBIDDEN_TIMER = (
+    "but only after a timer that may have fired early, and the class relies on timing. Use "
+    "`splitbrain fuzz`, which keeps time, or `--timeouts 0`. If its safety needs no timing, "
+    "declare @sb.assumes(early_timers=True)"
+)
 _PROTOCOL_OVERRIDES = frozenset({"nodes", "mistake"})  # the others need a scenario
 
 MODEL_OPTIONS: Mapping[str, object] = {
@@ -82,8 +89,9 @@ class ExploreResult(CheckedResult):
     Attributes:
         exploration: The verdict of each property, the bounds and the search statistics.
         left_out: The parts of the scenario that were not modelled, such as unsupported checks.
-        run: The first counterexample as a run with one step per millisecond. None if there is no
-            violation, or if a `Model` was given.
+        run: The first counterexample as the simulated run of a script. If no script can stand for
+            it, its ``on`` is ``"explorer"``, and it has one step per millisecond. None if there is
+            no violation, or if a `Model` was given.
         folder: The folder that stores that run, or None.
     """
 
@@ -353,17 +361,38 @@ class ModelChecker:
         found = replace(found, omitted=(*found.omitted, *outside))
         if self.origin is not None:
             found = replace(found, omitted=(*found.omitted, *_unused_member_of(self.origin[0])))
+        if self.origin is None:
+            return ExploreResult(found, tuple(self.left_out))
+        found = _within_assumptions(found, self.origin[0])
+        return ExploreResult(found, tuple(self.left_out), self._counterexample_run(found))
+
+    def _counterexample_run(self, found: Exploration) -> RunResult | None:
+        """Return the first counterexample as a script's run, or failing that, as a replay."""
         violated = [name for name in found.paths if found.results[name].verdict == "violated"]
-        run = None
-        if violated and self.origin is not None:
-            (scenario, search), name = self.origin, violated[0]
-            run = replay_path(
-                scenario, search.within(found.bounds.get("timeouts")), found.paths[name]
-            )
-            # The scenario's checks know nothing of the further invariants.
-            if name in self.added_properties or not run.checks:
-                run.checks.insert(0, (name, located_in(run, found.results[name])))
-        return ExploreResult(found, tuple(self.left_out), run)
+        if not violated or self.origin is None:
+            return None
+        (scenario, search), name = self.origin, violated[0]
+        path = found.paths[name]
+        replayed = replay_path(scenario, search.within(found.bounds.get("timeouts")), path)
+        # The scenario's checks know nothing of the further invariants.
+        if name in self.added_properties or not replayed.checks:
+            replayed.checks.insert(0, (name, located_in(replayed, found.results[name])))
+            return replayed
+        checks = [check for check, _ in replayed.checks]
+        repeats = self.model.network == "set"
+        confirmed = confirmed_run(scenario, path, checks, repeats_messages=repeats)
+        return replayed if confirmed is None else confirmed
+
+
+def _within_assumptions(found: Exploration, scenario: Scenario) -> Exploration:
+    """Make the violations inconclusive that have fired a timer on whose delay the class relies."""
+    results = dict(found.results)
+    for name, path in found.paths.items():
+        result = results[name]
+        if isinstance(result, Violated) and needs_forbidden_timer(scenario, path):
+            obligation = result.obligation or Obligation(name, "states")
+            results[name] = Evidence().undecided(obligation, f"{result.why}, {_FORBIDDEN_TIMER}")
+    return replace(found, results=results)
 
 
 def _outside_inputs_of(scenario: Scenario) -> dict[str, str]:

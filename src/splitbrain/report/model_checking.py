@@ -13,11 +13,13 @@ from splitbrain.report.explanation.narrative.brief import wrapped
 from splitbrain.report.many_runs import labelled_lines
 from splitbrain.report.run_summary import VERDICT_LABELS
 from splitbrain.report.table import coloured, columns
+from splitbrain.scenarios.model import SCRIPT
+from splitbrain.scenarios.reading.moves import parse_script
 from splitbrain.sim.check.result import without_title
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult
-    from splitbrain.sim.explore.result import Exploration
+    from splitbrain.sim.explore.result import Exploration, Path
 
 
 def brief_exploration(
@@ -36,7 +38,7 @@ def brief_exploration(
         yield from labelled_lines("violated", f"{explanation.check}: {explanation.property}")
         yield from explanation.brief_lines(faults=False)
         # A run's checks have more rules than the model's, and may fail before the path's last step.
-        if explanation.time_us < len(found.paths[explained].steps) * MS:  # a step takes 1 ms
+        if run is not None and explanation.time_us < _last_step_us(run, found.paths[explained]):
             yield from wrapped(f"also violated: {explained}: {_reason(explained, found)}")
     elif verdict.verdict == "ok":
         yield from labelled_lines("ok", ", ".join(names["ok"]))
@@ -74,7 +76,7 @@ def brief_exploration(
     for text in found.warnings:
         yield from wrapped(f"warning: {text}")
     if run is not None:
-        yield from _next_commands(folder)
+        yield from _next_commands(run, folder)
 
 
 def _reason(name: str, found: Exploration) -> str:
@@ -88,7 +90,7 @@ def _path(name: str, found: Exploration) -> Iterator[str]:
     if name not in found.paths or found.results[name].verdict == "ok":
         return
     is_violated = found.results[name].verdict == "violated"
-    goal = "the violation" if is_violated else "a state from which the run never ends"
+    goal = "the violation" if is_violated else "the state that leaves it undecided"
     yield from ("", f"steps to {goal}: {name}", str(found.paths[name]))
 
 
@@ -99,12 +101,25 @@ def _coverage(found: Exploration) -> str:
     return f"visited only some of the states within these bounds: {states}"
 
 
-def _next_commands(folder: str) -> Iterator[str]:
+def _last_step_us(run: RunResult, path: Path) -> int:
+    if script := run.scenario.written.get(SCRIPT):
+        return parse_script(script).moves[-1].at_us
+    return len(path.steps) * MS
+
+
+def _next_commands(run: RunResult, folder: str) -> Iterator[str]:
+    is_script = run.on == "simulator"
     yield ""
-    yield "The counterexample is stored as a run, with one step per millisecond."
+    if is_script:
+        yield "The simulator confirms the counterexample, which is stored as a script."
+    else:
+        yield "No script can stand for the counterexample, so only `replay` repeats it."
     yield f"watch:    {shell.join(('splitbrain', 'view', folder, '--open'))}"
     yield f"explain:  {shell.join(('splitbrain', 'explain', folder))}"
-    yield f"replay:   {shell.join(('splitbrain', 'replay', folder))}"
+    if is_script:
+        yield f"minimize: {shell.join(('splitbrain', 'shrink', folder))}"
+    else:
+        yield f"replay:   {shell.join(('splitbrain', 'replay', folder))}"
 
 
 def exploration(
@@ -136,7 +151,7 @@ def exploration(
     for text in (*found.notes, *(f"not explored: {what}" for what in left_out)):
         yield f"  {text}"
     if run is not None:
-        yield from _next_commands(folder)
+        yield from _next_commands(run, folder)
 
 
 def _bounds(found: Exploration) -> str:

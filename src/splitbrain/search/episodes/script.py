@@ -15,6 +15,7 @@ from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.model import SCRIPT, Scenario, split_entry
 from splitbrain.scenarios.reading.moves import MOVE_US, OWN, invocation_of, joined_lines
 from splitbrain.scenarios.reading.script import DEFAULT_TIME_SCALE_US
+from splitbrain.scenarios.reading.scripted_workload import KEYS_WITHOUT_LOAD
 from splitbrain.search.episodes.moves import Delivery, Invocation, Restart, Retry, Timeout
 from splitbrain.search.episodes.replay import Played, Replayer
 from splitbrain.search.episodes.stage import SPARE_CALLS, Stage, is_safety_check
@@ -51,7 +52,7 @@ def write_script(replayer: Replayer, played: Sequence[Played]) -> Raw:
     stage, scenario = world.stage, world.stage.scenario
     scale_us = scenario.time_scale_us or DEFAULT_TIME_SCALE_US
     calls_from_us = calm_start_us(played, world) + _SCALES_OF_PAUSE * scale_us
-    raw: Raw = {key: thaw_data(scenario.raw[key]) for key in _KEPT_KEYS if scenario.raw.get(key)}
+    raw = system_of(scenario)
     if stage.is_fifo:
         raw["link"] = {"fifo": True}
     if workload := [*_workload(stage, played, calls_from_us, scale_us)]:
@@ -61,6 +62,11 @@ def write_script(replayer: Replayer, played: Sequence[Played]) -> Raw:
     holds = {"hold": OWN} if world.holds_own_messages else {}
     script = {"optional": True, **holds, "moves": joined_lines([*_lines(world, played)])}
     return {**raw, "checks": [*_safety_checks(scenario)], "seeds": [stage.seed], SCRIPT: script}
+
+
+def system_of(scenario: Scenario) -> Raw:
+    """Return the keys of a scenario that say what runs, without its network, faults and load."""
+    return {key: thaw_data(scenario.raw[key]) for key in _KEPT_KEYS if scenario.raw.get(key)}
 
 
 def _lines(world: World, played: Sequence[Played]) -> Iterator[Raw]:
@@ -146,10 +152,16 @@ def _workload(stage: Stage, played: Sequence[Played], from_us: int, gap_us: int)
         yield {"at": format_duration(from_us + number * gap_us), "node": node, **(call.entry or {})}
 
 
+def untimed_traffic(scenario: Scenario, *, has_load: bool) -> Raw:
+    """Return the keys of ``traffic`` that do not say when clients call, or without load, what."""
+    written = thaw_data(scenario.raw["traffic"])
+    untimed = {key: value for key, value in written.items() if key not in _TIMED_TRAFFIC_KEYS}
+    return {key: value for key, value in untimed.items() if has_load or key in KEYS_WITHOUT_LOAD}
+
+
 def _traffic(stage: Stage, from_us: int, gap_us: int) -> Raw:
-    written = thaw_data(stage.scenario.raw["traffic"])
     return {
-        **{key: value for key, value in written.items() if key not in _TIMED_TRAFFIC_KEYS},
+        **untimed_traffic(stage.scenario, has_load=True),
         "clients": 1,
         "think": format_duration(gap_us // 2),
         "from": format_duration(from_us),
@@ -158,8 +170,13 @@ def _traffic(stage: Stage, from_us: int, gap_us: int) -> Raw:
 
 
 def _safety_checks(scenario: Scenario) -> Iterator[Any]:
-    for check, entry in zip(scenario.checks, thaw_data(scenario.raw["checks"]), strict=True):
+    for check, entry in zip(scenario.checks, scenario.raw["checks"], strict=True):
         if is_safety_check(check):
-            name, parameters = split_entry(entry)
-            untimed = {key: value for key, value in parameters.items() if key not in _LIVENESS}
-            yield {name: untimed} if untimed else name
+            yield untimed_check(entry)
+
+
+def untimed_check(entry: object) -> Any:
+    """Return an entry of ``checks`` without the parameters that ask for more than safety."""
+    name, parameters = split_entry(thaw_data(entry))
+    untimed = {key: value for key, value in parameters.items() if key not in _LIVENESS}
+    return {name: untimed} if untimed else name

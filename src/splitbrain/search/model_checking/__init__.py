@@ -2,7 +2,8 @@
 
 `models` builds the model from the first client operations (`client_calls`) and the untimed checks
 (`checks`), and `fault_bounds` allows the faults that a scenario lists. `replay` executes a path on
-a simulated cluster, so that all tools for runs work on it.
+a simulated cluster, so that it can be viewed. `scripts` writes it as a script, which the simulator
+confirms, so that all tools for failures work on it.
 """
 
 from __future__ import annotations

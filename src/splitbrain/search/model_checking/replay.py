@@ -74,6 +74,10 @@ class ExploredRun(RunResult):
 
     on: ClassVar[str] = "explorer"
 
+    def to_json(self) -> dict[str, Any]:
+        """Return a run's data, and mark it, so that no command tries to simulate it again."""
+        return {**RunResult.to_json(self), "on": self.on}
+
 
 def replay_path(
     scenario: Scenario, search: Search, path: Path, *, strict: bool = True

@@ -1,0 +1,150 @@
+"""Writes a counterexample as a script, and lets the simulator confirm it.
+
+A confirmed counterexample is an ordinary failure, which can be run, shrunk and kept as a test. No
+script can stand for a cycle, a Byzantine node or a lost write. Nor does one fail if the model has
+abstracted from what the failure needs, as by a clock that stands still.
+"""
+
+from __future__ import annotations
+
+import warnings
+from collections.abc import Collection, Iterator, Sequence
+from typing import Any
+
+from splitbrain.protocols.canonical import to_json_data
+from splitbrain.protocols.step import Fire, Invoke
+from splitbrain.scenarios.checks.check_names import CheckName
+from splitbrain.scenarios.loader import from_value
+from splitbrain.scenarios.model import SCRIPT, Scenario, split_entry
+from splitbrain.scenarios.reading.errors import ScenarioError
+from splitbrain.scenarios.reading.moves import (
+    CLIENTS,
+    OWN,
+    invocation_of,
+    joined_lines,
+    parse_script,
+)
+from splitbrain.scenarios.runner import run_scenario
+from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.search.episodes.script import system_of, untimed_check, untimed_traffic
+from splitbrain.search.episodes.stage import timing_of
+from splitbrain.sim.check.result import Violated
+from splitbrain.sim.explore.result import Path
+from splitbrain.sim.explore.steps import Step
+
+Raw = dict[str, Any]
+
+_SEEDS_FOR_CHOICES = 32  # a script cannot say what `ctx.choose` returns, so we look for a seed
+
+
+def needs_forbidden_timer(scenario: Scenario, path: Path) -> bool:
+    """Return whether a path fires a server's timer, although safety may rest on its delay."""
+    fires = (one.step for one in path.steps if one.step.kind == "timeout")
+    has_timeout = any(step.node in scenario.nodes for step in fires)
+    is_allowed = scenario.assumptions.get("early_timers") is True
+    return has_timeout and not is_allowed and timing_of(scenario) == "needed"
+
+
+def confirmed_run(
+    scenario: Scenario, path: Path, checks: Collection[str], *, repeats_messages: bool
+) -> RunResult | None:
+    """Return a simulated run that plays a path and violates one of ``checks``, if there is one.
+
+    Args:
+        scenario: The scenario that was explored.
+        path: The counterexample.
+        checks: The names of the scenario's checks that the path violates.
+        repeats_messages: Whether a message stays in the model's network once it has arrived.
+    """
+    steps = [one.step for one in path.steps]
+    nodes = {*scenario.nodes, *(scenario.traffic.names if scenario.traffic else ()), ""}
+    if path.loop is not None or any(step.lost or step.node not in nodes for step in steps):
+        return None
+    lines = [*_lines(scenario, steps, repeats_messages)]
+    trial = _Trial(scenario, checks, _holds(scenario, steps))
+    has_choices = any(step.choices for step in steps)
+    seeds = range(1, _SEEDS_FOR_CHOICES + 1) if has_choices else [1]
+    with warnings.catch_warnings(action="ignore"):  # the search has issued those about the class
+        seed = next((seed for seed in seeds if lines and trial.fails(lines, seed)), None)
+        if seed is None:
+            return None
+        # Fields select exactly, but most moves mean the oldest message anyway.
+        for index, line in enumerate(lines):
+            if "with" in line and "invoke" not in line:
+                plain = {key: value for key, value in line.items() if key != "with"}
+                if trial.fails([*lines[:index], plain, *lines[index + 1 :]], seed):
+                    lines[index] = plain
+        return trial.run(lines, seed, trace=True)
+
+
+class _Trial:
+    """Runs scripts on the explored system, with only the checks that should fail."""
+
+    def __init__(self, scenario: Scenario, checks: Collection[str], holds: list[str]) -> None:
+        self._source, self._checks = scenario.source, checks
+        self._settings = {"optional": True, **({"hold": holds} if holds else {})}
+        ids = {CheckName.parse(name).id for name in checks}
+        entries = (one for one in scenario.raw.get("checks", ()) if split_entry(one)[0] in ids)
+        self._raw = {**system_of(scenario), "checks": [*map(untimed_check, entries)]}
+        if scenario.traffic is not None and (traffic := untimed_traffic(scenario, has_load=False)):
+            self._raw["traffic"] = traffic
+
+    def fails(self, lines: list[Raw], seed: int) -> bool:
+        return self.run(lines, seed) is not None
+
+    def run(self, lines: list[Raw], seed: int, *, trace: bool = False) -> RunResult | None:
+        """Return the run of some moves, if it fails before they have ended."""
+        script = {**self._settings, "moves": joined_lines(lines)}
+        try:
+            scenario = from_value({**self._raw, "seeds": [seed], SCRIPT: script}, self._source)
+        except ScenarioError:  # such as for an argument that a file cannot express
+            return None
+        run = run_scenario(scenario, seed, trace=trace, raises=False)
+        end_us = parse_script(script).end_us
+        results = (result for name, result in run.checks if name in self._checks)
+        violations = (result for result in results if isinstance(result, Violated))
+        has_failed = any(one.counterexample.time_us < end_us for one in violations)
+        return run if has_failed else None
+
+
+def _holds(scenario: Scenario, steps: Sequence[Step]) -> list[str]:
+    """Return what a script must hold back beside the messages between servers."""
+    sends = ((step.node, getattr(effect, "dst", None)) for step in steps for effect in step.effects)
+    envelopes = (step.envelope[:2] for step in steps if step.envelope is not None)
+    has_own = any(src == dst for src, dst in (*sends, *envelopes))
+    return [name for name, is_needed in ((OWN, has_own), (CLIENTS, scenario.traffic)) if is_needed]
+
+
+def _lines(scenario: Scenario, steps: Sequence[Step], repeats_messages: bool) -> Iterator[Raw]:
+    restarted = set()  # a crash within a step restarts its node at once
+    for index, step in enumerate(steps):
+        if step.kind == "recover" and step.node in restarted:
+            restarted.remove(step.node)
+        elif line := _line(scenario, step):
+            comes_again = any(later.envelope == step.envelope for later in steps[index + 1 :])
+            if repeats_messages and step.kind == "deliver" and comes_again:
+                line["keep"] = True
+            if step.escaped is not None:
+                line["crash_after"] = step.escaped
+                restarted.add(step.node)
+            yield line
+
+
+def _line(scenario: Scenario, step: Step) -> Raw | None:
+    """Return the move for a step. A partition needs none, since the path drops what it cuts off."""
+    if step.envelope is not None:
+        src, dst, message = step.envelope
+        verb = "drop" if step.kind == "lose" else step.kind
+        return {verb: type(message).__name__, "from": src, "to": dst, **_fields(message)}
+    match step.event:
+        case Fire(timer):
+            return {"fire": step.node, "type": type(timer).__name__, **_fields(timer)}
+        case Invoke(_, operation):
+            key = "node" if step.node in scenario.nodes else "client"
+            return {**invocation_of(operation), key: step.node}
+    return {step.kind: step.node} if step.kind in ("crash", "recover") else None
+
+
+def _fields(value: object) -> Raw:
+    fields = {name: data for name, data in to_json_data(value).items() if name != "$"}
+    return {"with": fields} if fields else {}

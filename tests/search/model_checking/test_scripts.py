@@ -1,0 +1,61 @@
+"""The simulator confirms a counterexample, unless no script can stand for it."""
+
+import pytest
+from click.testing import CliRunner
+
+import splitbrain as sb
+from splitbrain.cli import main
+from tests.scenarios.reading.test_script import Teller, hears_in_order
+
+pytestmark = pytest.mark.moderate
+
+TELLS = [{"at": f"{n}ms", "node": "n1", "invoke": "Tell", "with": {"number": n}} for n in (1, 2)]
+OWN = "tests.search.episodes.classes"
+
+
+def explored(**options):
+    scenario = {"protocol": Teller, "nodes": 2, "workload": TELLS, "checks": "auto"}
+    scenario["duration"] = "1s"
+    return sb.explore(scenario, timeouts=0, **options)
+
+
+def test_counterexample_is_stored_as_a_script_that_fails_and_shrinks(tmp_path):
+    result = explored(out=tmp_path / "found")
+    assert result.run.on == "simulator"
+    assert len(result.run.scenario.written["script"]["moves"]) == 4
+    assert sb.run(result.folder / "scenario.yaml").verdict == "violated"
+    assert "script" in sb.shrink(result.folder).raw
+
+
+@pytest.mark.parametrize(
+    ("name", "options"),
+    [
+        ("two-phase-commit", {"mistake": "decides-before-all-votes"}),
+        ("two-phase-commit", {"mistake": "aborts-in-doubt", "timeouts": 1, "drops": 1}),
+    ],
+)
+def test_script_of_a_seeded_bug_passes_without_that_bug(name, options):
+    script = sb.explore(name, **options).run.scenario.written
+    assert sb.run(script, trace=False).verdict == "violated"
+    assert sb.run(script, mistake=None, trace=False).verdict != "violated"
+
+
+def test_counterexample_without_a_script_is_only_replayed(tmp_path):
+    result = explored(checks=[], invariants=[hears_in_order], out=tmp_path / "found")
+    assert result.run.on == "explorer"
+    for source in (result.run, result.folder):
+        with pytest.raises(sb.ArgumentError, match="only `splitbrain replay"):
+            sb.shrink(source)
+    with pytest.warns(UserWarning, match="only `splitbrain replay"):
+        CliRunner().invoke(main, ["run", str(result.folder / "scenario.yaml")])
+
+
+@pytest.mark.filterwarnings("ignore:.*clock")
+@pytest.mark.parametrize(
+    ("name", "verdict"),
+    [("TimedLease", "unknown"), ("LeaseWithClock", "unknown"), ("BoldLease", "violated")],
+)
+def test_early_timer_convicts_only_a_class_that_allows_it(name, verdict):
+    result = sb.explore(f"{OWN}:{name}", nodes=2, timeouts=1)
+    assert result.verdict == verdict
+    assert ("may have fired early" in result.verdict.why) == (verdict == "unknown")
