@@ -15,6 +15,7 @@ from benchmarks.changes.trials import (
     UNLIMITED,
     Trial,
     append_trial,
+    compile_sources,
     fuzz_broken,
     fuzz_correct,
     read_trials,
@@ -105,4 +106,5 @@ def main() -> int:
 
 
 if __name__ == "__main__":
+    compile_sources()
     sys.exit(main())

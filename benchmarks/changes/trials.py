@@ -8,6 +8,7 @@ explain its failure, which takes seconds and is no part of the search. So we wat
 
 from __future__ import annotations
 
+import compileall
 import json
 import os
 import signal
@@ -72,6 +73,13 @@ class Trial(NamedTuple):
     def decides_default(self) -> bool:
         """Whether it shows if the default campaign from its starting seed finds the bug."""
         return self.has_failed or self.seeds >= DEFAULT_SEEDS or self.limit == UNLIMITED
+
+
+def compile_sources() -> None:
+    """Write bytecode, as an installation does. Compiling would cost each campaign seconds."""
+    root = Path(__file__).parents[2]
+    for name in ("src", "sim", "protocols", "scenarios", "benchmarks/changes"):
+        compileall.compile_dir(root / name, quiet=2)
 
 
 def fuzz_broken(case: Case, start: int, limit_s: int) -> Trial:
