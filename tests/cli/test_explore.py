@@ -256,7 +256,7 @@ def test_a_linearizability_counterexample_is_stored_and_replays(
     assert done.exit_code == 1
     assert "VIOLATED: linearizable" in done.stdout
     assert "c2's get(k1) returned None; expected" in done.stdout
-    assert f"splitbrain replay {folder / 'found'}" in done.stdout
+    assert f"splitbrain shrink {folder / 'found'}" in done.stdout
     again = splitbrain("replay", folder / "found")
     assert (again.exit_code, again.stdout[:9]) == (0, "IDENTICAL")
 
@@ -279,7 +279,7 @@ def test_counterexamples_with_crashes_and_partitions_replay(
 def test_timeouts_can_be_bounded_per_node(splitbrain: Splitbrain, folder: Path) -> None:
     words = ("explore", "three-phase-split", "--nodes", "3", "--set", "parameters.shards=[n2,n3]")
     more = ("--calls", "1", "--drops", "1", "--timeouts", "n1=1,n2=2", "--out", folder / "found")
-    done = splitbrain(*words, *more)
+    done = splitbrain(*words, *more, "--set", "assumptions.early_timers=true")
     assert done.exit_code == 1 and "timeouts n1=1 n2=2" in done.stdout
     assert splitbrain("replay", folder / "found").exit_code == 0
 

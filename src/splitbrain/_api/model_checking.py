@@ -59,8 +59,8 @@ Invariant = str | Callable[[State], object] | Property
 
 _FORBIDDEN_TIMER = (
     "but only after a timer that may have fired early, and the class relies on timing. Use "
-    "`splitbrain fuzz`, which keeps time, or `--timeouts 0`. If its safety needs no timing, "
-    "declare @sb.assumes(early_timers=True)"
+    "`splitbrain fuzz`, which keeps time, or `--timeouts 0`. To allow early timers, declare "
+    "@sb.assumes(early_timers=True), or set assumptions.early_timers"
 )
 _PROTOCOL_OVERRIDES = frozenset({"nodes", "mistake"})  # the others need a scenario
 

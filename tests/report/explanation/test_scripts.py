@@ -24,39 +24,38 @@ class CountsReplicas(Server):
 
 
 def deliver(src, dst, kind, skip=0):
-    ends = {"from": src, "to": dst}
-    return {"message": ends, "type": kind, "skip": skip, "in_flight": True, "does": "deliver"}
+    return {"deliver": kind, "from": src, "to": dst, "skip": skip}
 
 
 def time_out(node):
     return {"fire": node, "type": "ElectionTimeout"}
 
 
+def put(client, node, key, value):
+    return {"invoke": "Put", "with": {"key": key, "value": value}, "client": client, "node": node}
+
+
 def scripted(protocol, moves, **keys):
-    """Return a scenario with one move every 10us. A move that has a client is a call."""
-    timed = [{"at": f"{10 * number}us", **move} for number, move in enumerate(moves, 1)]
-    hold = {"at": "0s", "until": f"{10 * len(moves) + 10}us", "hold": "all"}
-    faults = [hold, *({**move, "optional": True} for move in timed if "client" not in move)]
     calm = [
         {"at": "600ms", "client": "c3", "put": ["z", "c"]},
         {"at": "700ms", "client": "c3", "get": "z"},
         {"at": "800ms", "client": "c3", "get": "x"},
     ]
-    traffic = {"clients": 3, "calls": [*(move for move in timed if "client" in move), *calm]}
-    common = {"nodes": 3, "link": {"latency": "1us"}, "duration": "1s", "checks": ["linearizable"]}
-    return {"protocol": protocol, "faults": faults, "traffic": traffic, **common, **keys}
+    script = {"optional": True, "moves": moves}
+    common = {"nodes": 3, "duration": "1s", "checks": ["linearizable"]}
+    return {"protocol": protocol, "script": script, "traffic": {"calls": calm}, **common, **keys}
 
 
 FIGURE_8 = [
     time_out("n1"),
     deliver("n1", "n2", "RequestVote"),
     deliver("n2", "n1", "VoteReply"),
-    {"client": "c1", "server": "n1", "put": ["x", "a"]},
+    put("c1", "n1", "x", "a"),
     time_out("n3"),
     time_out("n3"),
     deliver("n3", "n2", "RequestVote", skip=1),
     deliver("n2", "n3", "VoteReply"),
-    {"client": "c2", "server": "n3", "put": ["y", "b"]},
+    put("c2", "n3", "y", "b"),
     {"restart": "n1"},
     time_out("n1"),
     time_out("n1"),
@@ -89,9 +88,9 @@ def test_each_move_is_a_numbered_step_and_only_faults_and_the_cause_are_marked(r
         elif "restart" in move:
             start, mark = f"{move['restart']} crashes and restarts", "!"
         elif "client" in move:
-            start, mark = f"{move['server']} receives request", " "
+            start, mark = f"{move['node']} receives request", " "
         else:
-            start, mark = f"{move['message']['to']} receives {move['type']}", " "
+            start, mark = f"{move['to']} receives {move['deliver']}", " "
         assert row.text.startswith(start)
         assert row.mark == ("*" if row.number == 18 else mark)
 
@@ -124,9 +123,7 @@ def test_crash_within_a_step_and_a_duplicate_are_told():
     request = deliver("n1", "n2", "RequestVote")
     moves = [
         time_out("n1"),
-        {**request, "does": "duplicate", "by": "1us"},
-        {"crash": "n2", "escape": 0, "for": "11us"},
-        request,
+        {**request, "keep": True, "crash_after": 0},
         *[time_out("n3")] * 3,
         request,
         deliver("n3", "n2", "RequestVote", skip=1),
@@ -146,13 +143,17 @@ def test_shrinking_keeps_the_moves_of_a_failure_in_the_calm(run):
 
 def test_shrinking_removes_needless_moves_of_a_failure_within_the_script():
     moves = [time_out("n1"), time_out("n3"), deliver("n3", "n2", "RequestVote"), time_out("n2")]
-    scenario = sb.load(scripted(Server, moves, checks=VOTE_FOR_N3))
-    hold, _, timeout, delivery, _ = scenario.faults
-    assert [*sb.load(sb.shrink(scenario).raw).faults] == [hold, timeout, delivery]
+    shrunk = sb.shrink(scripted(Server, moves, checks=VOTE_FOR_N3)).raw
+    assert shrunk["script"]["moves"] == moves[1:3]
 
 
 HOLD = {"at": "0s", "until": "500ms", "hold": "all"}
-DELIVERY = {"at": "200ms", **deliver("n1", "n2", "RequestVote")}
+DELIVERY = {
+    "at": "200ms",
+    "message": {"from": "n1", "to": "n2"},
+    "in_flight": True,
+    "does": "deliver",
+}
 
 
 @pytest.mark.parametrize(
@@ -168,5 +169,5 @@ DELIVERY = {"at": "200ms", **deliver("n1", "n2", "RequestVote")}
     ],
 )
 def test_script_is_holds_from_the_start_with_moves_that_deliver(faults, end_us):
-    scenario = sb.load({**scripted(Server, []), "faults": faults})
+    scenario = sb.load({"protocol": Server, "nodes": 3, "duration": "1s", "faults": faults})
     assert script_end_us(scenario.faults) == end_us

@@ -40,14 +40,15 @@ def test_script_of_a_seeded_bug_passes_without_that_bug(name, options):
     assert sb.run(script, mistake=None, trace=False).verdict != "violated"
 
 
+@pytest.mark.filterwarnings("default:no script stands")
 def test_counterexample_without_a_script_is_only_replayed(tmp_path):
     result = explored(checks=[], invariants=[hears_in_order], out=tmp_path / "found")
     assert result.run.on == "explorer"
     for source in (result.run, result.folder):
         with pytest.raises(sb.ArgumentError, match="only `splitbrain replay"):
             sb.shrink(source)
-    with pytest.warns(UserWarning, match="only `splitbrain replay"):
-        CliRunner().invoke(main, ["run", str(result.folder / "scenario.yaml")])
+    arguments = ["run", str(result.folder / "scenario.yaml"), "--out", str(tmp_path / "run")]
+    assert "only `splitbrain replay" in " ".join(CliRunner().invoke(main, arguments).stderr.split())
 
 
 @pytest.mark.filterwarnings("ignore:.*clock")
