@@ -58,15 +58,16 @@ def test_writer_that_starts_over_after_a_restart_is_found():
         f"{BLIND}.register:ReusesTag", checks=[{"linearizable": {"model": "register"}}]
     )
     script = first_script(search, SHIFTING_QUORUMS)
-    assert any("restart" in fault for fault in script["faults"])
+    assert any("restart" in move for move in script["script"]["moves"])
     assert_convicts_only_the_bug(script, f"{BLIND}.register:Register")
 
 
 def test_request_that_is_repeated_after_a_lost_answer_is_found():
     script = first_script(sb.load(f"{BLIND}.read_index:ReusesReadId"), BUSY_CLIENTS)
-    (lost,) = (fault for fault in script["faults"] if fault.get("does") == "drop")
-    retries = [fault["fire"] for fault in script["faults"] if fault.get("type") == "RequestTimeout"]
-    assert retries == [lost["message"]["to"]]
+    moves = script["script"]["moves"]
+    (unanswered,) = (move for move in moves if move.get("lose_answer"))
+    retries = [move["fire"] for move in moves if move.get("type") == "RequestTimeout"]
+    assert retries == [unanswered["client"]]
     assert_convicts_only_the_bug(script, f"{BLIND}.read_index:RaftStore")
 
 
