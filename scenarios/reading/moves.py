@@ -134,11 +134,38 @@ def _parse_lines(
             continue
         for single in split_line(line):
             faults, calls = [*_faults(verb, single, now_us)], [*_calls(verb, single, now_us)]
-            moves.append(Move((*path, index), single, now_us, faults, calls))
+            move = Move((*path, index), single, now_us, faults, calls)
+            if moves and _prolongs_crash(move, moves[-1]):
+                # A restart in between would let the node recover, and send what it had not sent.
+                del next(one for one in moves[-1].faults if "escape" in one)["until"]
+                faults.clear()
+            moves.append(move)
             now_us += MOVE_US
-    if errors:
+    if errors := errors or [*_calls_at_crashed_nodes(moves)]:
         raise FieldErrors(errors)
     return Script(moves, now_us + MOVE_US, is_optional, holds)
+
+
+def _prolongs_crash(move: Move, earlier: Move) -> bool:
+    """Return whether a move crashes the node that the one before it has crashed within a step."""
+    crashed = [fault["crash"] for fault in earlier.faults if "escape" in fault]
+    return crashed == [move.line.get("crash")]
+
+
+def _calls_at_crashed_nodes(moves: list[Move]) -> Iterator[FieldError]:
+    """Refuse a call that would never start, and so would let the script pass without its point."""
+    down: list[object] = []
+    for move in moves:
+        line = move.line
+        if "crash" in line:
+            down.append(line["crash"])
+        elif (node := line.get("recover", line.get("restart"))) is not None:
+            down = [one for one in down if node not in (one, "all")]
+        elif "node" in line and line["node"] in down:
+            hint = f"add {{recover: {line['node']}}} before this move"
+            yield FieldError(
+                line["node"], "a node that is up", path=(*move.path, "node"), hint=hint
+            )
 
 
 def _parse_line(line: object) -> tuple[str, Fields]:

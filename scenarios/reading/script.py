@@ -50,7 +50,7 @@ def read_script(written: Raw, read: Callable[[Raw], Scenario]) -> Scenario:
                 "faults": [*[None] * len(holds), *(move for move, _ in faults)],
                 "workload": [move for move, _ in calls],
             }
-            raise FieldErrors(_as_written(one, moves) for one in error.errors) from None
+            raise FieldErrors(_as_written(one, written, moves) for one in error.errors) from None
 
     scenario = read_holding(["all"])
     if further := [*_further_links(script, scenario)]:  # only now are all the names known
@@ -108,10 +108,14 @@ def _further_links(script: Script, scenario: Scenario) -> Iterator[Raw]:
         yield {"between": ["all", [*scenario.traffic.names]]}
 
 
-def _as_written(error: FieldError, moves: Mapping[str, Sequence[Move | None]]) -> FieldError:
+def _as_written(
+    error: FieldError, written: Raw, moves: Mapping[str, Sequence[Move | None]]
+) -> FieldError:
     """Point an error in the translated data at the user's line. ``moves`` has each entry's move."""
     path: Path = error.path
     match path:
+        case ("checks",) if written.get("checks") is None:  # `auto` was our choice
+            return FieldError(None, error.allowed, path=path, hint="add this key")
         case (str(section), int(index), *rest) if section in moves:
             if index >= len(moves[section]):
                 path = (section, index - len(moves[section]), *rest)

@@ -17,7 +17,7 @@ from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.reading.moves import parse_script
 from splitbrain.scenarios.runs.caveats import Caveat
 from splitbrain.sim.faults.describe import describe
-from splitbrain.sim.faults.faults import Fault
+from splitbrain.sim.faults.faults import Fault, Hold
 from splitbrain.sim.faults.usage import Usage
 from splitbrain.sim.validation import format_flow
 
@@ -57,6 +57,7 @@ def idle_fault_problem(scenario: Scenario, idle: Sequence[Usage]) -> Remark:
 
 def impossible_move(scenario: Scenario, idle: Sequence[Usage]) -> str:
     """Name the first move of a script that could not be made, or return "" if there is none."""
+    idle = [usage for usage in idle if not isinstance(usage.fault, Hold)]  # a hold is no move
     if not idle or not (script := scenario.written.get(SCRIPT)):
         return ""
     first = min(idle, key=lambda usage: usage.fault.at_us)
@@ -66,7 +67,8 @@ def impossible_move(scenario: Scenario, idle: Sequence[Usage]) -> str:
         return ""
     number = int(move.path[-1]) + 1
     reason = f"move {number} of the script, {format_flow(move.line)}, cannot be made"
-    return f"{reason}; {first.instead}" if first.instead else reason
+    why = "the node is not down" if "recover" in move.line else first.instead
+    return f"{reason}; {why}" if why else reason
 
 
 def _describe(idle: Sequence[Usage]) -> str:

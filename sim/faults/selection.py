@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 
-from splitbrain._runtime.text import join_first
+from splitbrain._runtime.text import join_first, truncate
 from splitbrain.protocols.canonical import to_json_data
 from splitbrain.sim.faults.faults import Fire, OneMessage
 from splitbrain.sim.validation import format_flow
 
-_MAX_LISTED = 8
+_MAX_LISTED = 6
+_MAX_WIDTH = 100
 
 
 def selects(fault: OneMessage | Fire, value: object) -> bool:
@@ -33,11 +34,16 @@ def _includes(actual: object, wanted: object) -> bool:
 
 
 def describe_value(value: object) -> str:
-    """Name a message or a timer with its plain fields, as a fault's ``with`` would select it."""
-    data = to_json_data(value)
-    fields = data.items() if isinstance(data, Mapping) else ()
-    plain = {name: one for name, one in fields if name != "$" and not isinstance(one, dict | list)}
-    return f"{type(value).__name__} {format_flow(plain)}" if plain else type(value).__name__
+    """Name a message or a timer with its fields, as a fault's ``with`` would select it."""
+    fields = _without_class_names(to_json_data(value))
+    name = type(value).__name__
+    return f"{name} {truncate(format_flow(fields), _MAX_WIDTH)}" if fields else name
+
+
+def _without_class_names(data: object) -> object:
+    if isinstance(data, Mapping):
+        return {key: _without_class_names(one) for key, one in data.items() if key != "$"}
+    return [*map(_without_class_names, data)] if isinstance(data, list) else data
 
 
 def describe_choices(choices: Iterable[str]) -> str:

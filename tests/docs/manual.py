@@ -112,6 +112,8 @@ def copy_textbook(folder: Path) -> None:
 def save_files(page: str, folder: Path) -> None:
     if page == "extensions":  # these examples continue the guide
         save_files("extending", folder)
+    if page == "raft":
+        copy_textbook(folder)
     if page == "debugging":  # one example extends a class of this guide
         save_files("fuzzing", folder)
     for info, text in FENCE.findall(PAGES[page]):

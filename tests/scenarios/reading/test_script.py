@@ -93,6 +93,26 @@ def test_crash_within_a_step_lets_only_its_first_messages_leave():
     assert heard([TELLS[0] | {"crash_after": 1}]) == {"n1": (), "n2": (1,), "n3": ()}
 
 
+@pytest.mark.parametrize(
+    ("moves", "changes"),
+    [
+        ([], ["crash", "recover"]),
+        ([{"crash": "n1"}], ["crash"]),
+        ([{"crash": "n1"}, {"recover": "n1"}], ["crash", "recover"]),
+    ],
+)
+def test_crash_that_follows_one_within_a_step_has_no_restart_before_it(moves, changes):
+    run = sb.run(scenario_of([TELLS[0] | {"crash_after": 1}, *moves]), trace=False)
+    assert [kind for at_us, _, kind in run.cluster.lifecycle if at_us] == changes
+    assert run.passed
+
+
+def test_call_at_a_crashed_node_is_refused():
+    with pytest.raises(ScenarioError, match="a node that is up"):
+        sb.load(scenario_of([{"crash": "n1"}, *TELLS]))
+    assert heard([{"crash": "n1"}, {"recover": "n1"}, *TELLS])["n2"] == (1, 2)
+
+
 def test_own_messages_wait_only_if_the_script_holds_them():
     assert heard([*TELLS, {"fire": "n1"}])["n1"] == (1, 2, 8)
     own = {"deliver": "Note", "from": "n1", "to": "n1", "skip": 1}

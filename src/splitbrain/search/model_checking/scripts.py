@@ -116,18 +116,16 @@ def _holds(scenario: Scenario, steps: Sequence[Step]) -> list[str]:
 
 
 def _lines(scenario: Scenario, steps: Sequence[Step], repeats_messages: bool) -> Iterator[Raw]:
-    restarted = set()  # a crash within a step restarts its node at once
     for index, step in enumerate(steps):
-        if step.kind == "recover" and step.node in restarted:
-            restarted.remove(step.node)
-        elif line := _line(scenario, step):
-            comes_again = any(later.envelope == step.envelope for later in steps[index + 1 :])
-            if repeats_messages and step.kind == "deliver" and comes_again:
-                line["keep"] = True
-            if step.escaped is not None:
-                line["crash_after"] = step.escaped
-                restarted.add(step.node)
+        if (line := _line(scenario, step)) is None:
+            continue
+        comes_again = any(later.envelope == step.envelope for later in steps[index + 1 :])
+        if repeats_messages and step.kind == "deliver" and comes_again:
+            line["keep"] = True
+        if step.escaped is None:
             yield line
+        else:
+            yield from ({**line, "crash_after": step.escaped}, {"crash": step.node})
 
 
 def _line(scenario: Scenario, step: Step) -> Raw | None:
