@@ -69,6 +69,7 @@ class NodeState:
     failure: tuple[str, Event | None] | None = None  # what ended the run, and in which step
     delivered: int = 0  # messages handled
     fired: int = 0  # timers handled on the fast path
+    avoids_shortcuts: bool = field(default=False, init=False)  # all steps use `run_handler`
     ready: bool = False
     """Whether a step can start and finish right now. Cached by :meth:`refresh_fast_path_flags`."""
     on_fast_path: bool = False
@@ -97,7 +98,7 @@ class NodeState:
         """
         must_queue = self.paused or self.work or self.inbox
         takes_time = self.service or self.slowdown > 1 or self.disk is not None
-        self.ready = self.up and not must_queue and not takes_time
+        self.ready = self.up and not must_queue and not takes_time and not self.avoids_shortcuts
         self.on_fast_path = self.ready and self.stepping is None
 
     def raise_run_error(self, error: BaseException, event: Event | None) -> NoReturn:
