@@ -7,7 +7,7 @@ import reprlib
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from functools import cache
 from operator import attrgetter
-from typing import Any, Literal, NamedTuple, TypeVar, get_args
+from typing import Any, Literal, NamedTuple, Protocol, TypeVar, get_args
 
 from splitbrain.protocols.hints import own_annotations, signature_of
 from splitbrain.protocols.spec import spec_of
@@ -27,8 +27,18 @@ MayBlock = Literal["any-crash", "coordinator-down", "all-uncertain", "total-fail
 MAY_BLOCK: tuple[MayBlock, ...] = get_args(MayBlock)
 """The blocking conditions, from the weakest promise to the strongest."""
 BlockingPromise = MayBlock | Callable[[Any, frozenset[str]], MayBlock]
-Property = Callable[[Any], object] | str
-"""A function of the cluster's state, or the name of a bundled check."""
+Property = Callable[..., object] | str
+"""A function of the cluster's state or of a step, or the name of a bundled check."""
+
+
+class ModelProperty(Protocol):
+    """A property of the model checker, such as ``sb.on_step`` returns."""
+
+    @property
+    def contract_entry(self) -> Property | None:
+        """What it stands for in a contract, or None if only the model checker can check it."""
+
+
 When = Literal["always", "eventually"]
 
 OBSERVATION_ROLES: Mapping[str, tuple[str, ...]] = {
@@ -100,7 +110,7 @@ def contract(
     kind: str = "",
     /,
     *,
-    always: Sequence[Property] | Property = (),
+    always: Sequence[Property | ModelProperty] | Property | ModelProperty = (),
     eventually: Sequence[Property] | Property = (),
     callers: Sequence[Callable[..., Any]] | Callable[..., Any] | None = None,
     may_refuse: Sequence[type] | type = (),
@@ -122,9 +132,10 @@ def contract(
         kind: For an observation class, the documented observation that it stands for, such as
             ``"Suspect"``.
         always: For a process class, the properties that hold after every step. Each is a function
-            of the cluster's state at the top level of a module, or the name of a bundled check.
-        eventually: Likewise, the properties that come to hold, and keep holding, once the faults
-            and the calls are over.
+            of the cluster's state at the top level of a module, ``sb.on_step`` with such a function
+            of ``(before, after, step)``, or the name of a bundled check.
+        eventually: Likewise, the properties of states that come to hold, and keep holding, once the
+            faults and the calls are over.
         callers: For a process class, the generator functions that call its operations when it is
             fuzzed, and the operations that may be called at any time. By default, all may. A
             subclass inherits this list, unless it gives another. See docs/callers.md.
@@ -260,18 +271,34 @@ def _attribute_names(cls: type) -> set[str]:
     return annotated.union(dir(cls))
 
 
-def _parse_properties(
-    when: When, given: Sequence[Property] | Property, cls: type
-) -> list[DeclaredProperty]:
+def is_step_predicate(function: Callable[..., object]) -> bool:
+    """Return whether a function needs the arguments ``(before, after, step)``, and not a state."""
+    return _accepts_arguments(function, 3) and not _accepts_arguments(function, 1)
+
+
+def _accepts_arguments(function: Callable[..., object], count: int) -> bool:
+    try:
+        signature_of(function).bind(*[None] * count)
+    except TypeError, ValueError:  # a C function may have no signature
+        return False
+    return True
+
+
+def _parse_properties(when: When, given: object, cls: type) -> list[DeclaredProperty]:
     """Parse a list of properties, or a single one in its place. The loader checks their names."""
     entries: Sequence[Any] = given if isinstance(given, list | tuple) else [given]
-    # A property of the model checker, such as `sb.linearizable`, may stand for a bundled check.
-    entries = [getattr(entry, "bundled_check", None) or entry for entry in entries]
+    # A property of the model checker, such as `sb.linearizable`, may stand for an entry.
+    entries = [getattr(entry, "contract_entry", None) or entry for entry in entries]
     for entry in entries:
         if isinstance(entry, type) or not (callable(entry) or isinstance(entry, str)):
             raise TypeError(
                 f"contract: expected {when} of {cls.__name__} to list functions of the state or "
                 f"names of checks, as in {when}=[my_property], got {reprlib.repr(entry)}"
+            )
+        if when == "eventually" and callable(entry) and is_step_predicate(entry):
+            raise TypeError(
+                f"contract: expected eventually of {cls.__name__} to list functions of the state, "
+                f"got a property of steps, {reprlib.repr(entry)}; list it under always"
             )
     return [DeclaredProperty(when, entry, cls.__module__) for entry in entries]
 

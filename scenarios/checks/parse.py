@@ -13,7 +13,7 @@ from splitbrain.scenarios.checks.hints.check_hints import CheckHints
 from splitbrain.scenarios.checks.inputs.checker_inputs import declared_detectors
 from splitbrain.scenarios.checks.registry import CHECKS
 from splitbrain.scenarios.model import UNKNOWN_BOUND, CheckSpec
-from splitbrain.scenarios.process.class_loading import invariant_of
+from splitbrain.scenarios.process.class_loading import invariant_of, state_predicate_of
 from splitbrain.sim.units import parse_duration
 from splitbrain.sim.validation import (
     FieldError,
@@ -91,7 +91,7 @@ def _parse_check_parameters(check: Check, given: object) -> CheckSpec:
             chosen |= {name: 0, UNKNOWN_BOUND: True}
         elif name == "that":
             what = f"a function, such as {check.id}: {{{key}: mychecks:one_leader}}"
-            chosen[name] = fields.read_required(key, _function, what)
+            chosen[name] = fields.read_required(key, partial(_function, check.id), what)
         elif default is None:
             what = f'a duration, such as {check.id}: {{{key}: "10s"}}'
             chosen[name] = fields.read_required(key, read, what)
@@ -108,11 +108,14 @@ def _only_unknown(value: object) -> bool:
     return True
 
 
-def _function(value: object) -> str:
+def _function(check: str, value: object) -> str:
     """Validate that ``value`` is a ``module:function`` path to an importable invariant."""
     if not isinstance(value, str):
         raise FieldError(value, "module:function")
-    invariant_of(value)
+    if check == "always":
+        invariant_of(value)
+    else:
+        state_predicate_of(value)
     return value
 
 

@@ -25,14 +25,17 @@ from typing import TYPE_CHECKING, Any
 
 from msgspec import Struct
 
-from splitbrain.protocols.api import ProtocolError
-from splitbrain.protocols.spec import spec_of
 from splitbrain.protocols.step import Event, Receive, Snapshot, restore, snapshot
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.check.half_updates import copy_containers
 from splitbrain.sim.check.invariants import Always, Predicate
-from splitbrain.sim.check.messages_in_flight import may_read_messages, watch_messages
+from splitbrain.sim.check.messages_in_flight import (
+    may_read_messages,
+    refuse_unforeseen_read,
+    watch_messages,
+)
 from splitbrain.sim.check.result import Result
+from splitbrain.sim.check.step_invariants import NodeStep, copy_with_parts
 from splitbrain.sim.cluster.disk import Disk
 from splitbrain.sim.cluster.early_messages import EarlySends
 from splitbrain.sim.cluster.network_rules import Envelope
@@ -89,6 +92,7 @@ class _Moment(Struct):
         changed: What has changed, if it was neither a step nor a crash.
         messages: Those in flight, each with the content that it had then. They are costly to list,
             so this is None if the predicate does not seem to read them.
+        step: The step or crash, if the predicate is one of steps.
     """
 
     at_us: int
@@ -99,6 +103,7 @@ class _Moment(Struct):
     unanswered: Mapping[int, bool]
     changed: Changed | None
     messages: Sequence[tuple[Envelope, object]] | None
+    step: NodeStep | None
 
 
 class _PastNode:
@@ -202,9 +207,9 @@ class DurableAlways(Always):
         messages = None
         if self._may_read_messages or "messages" in self.present._inputs:
             messages = [(one, one.message) for one in watch_messages(self.cluster)]
-        now = self.cluster.now
+        now, step = self.cluster.now, self._step if changed is None else None
         self._moments.append(
-            _Moment(now, nodes, events, states, self._calls, unanswered, changed, messages)
+            _Moment(now, nodes, events, states, self._calls, unanswered, changed, messages, step)
         )
 
     def _state_of(self, node: Node) -> _NodeState:
@@ -240,6 +245,7 @@ class DurableAlways(Always):
         state = self.present
         state._nodes, state._operations = past, history
         list_messages, state._list_messages = state._list_messages, partial(_messages_at, moment)
+        step, self._step = self._step, moment.step
         try:
             if moment.changed is not None:
                 with self._extra_evaluation():
@@ -248,7 +254,7 @@ class DurableAlways(Always):
                 self._check(moment.nodes, moment.events, moment.at_us)
         finally:
             state._nodes, state._operations = self._nodes, self.cluster.history
-            state._list_messages = list_messages
+            state._list_messages, self._step = list_messages, step
 
     def _past_node(self, name: NodeId, state: _NodeState) -> _PastNode:
         version = state.version
@@ -257,7 +263,7 @@ class DurableAlways(Always):
         if version is self._latest[name]:
             return _PastNode(self._nodes[name], state, version.up, version.process)
         if version.copy is None:
-            version.copy = _copy_with_parts(version.process)
+            version.copy = copy_with_parts(version.process)
             restore(version.copy, version.state)
         return _PastNode(self._nodes[name], state, version.up, version.copy)
 
@@ -272,12 +278,13 @@ class DurableAlways(Always):
             return super().result()
         memory, evaluations = self.present.memory, len(self._evaluations)
         self.present.memory = copy_containers(memory)
+        of_steps = copy(self._of_steps)
         try:
             for moment in self._moments:
                 self._evaluate_at(moment)
             return super().result()
         finally:
-            self.present.memory, self.broken = memory, None
+            self.present.memory, self._of_steps, self.broken = memory, of_steps, None
             del self._evaluations[evaluations:]
 
 
@@ -291,10 +298,7 @@ def monitor_always(cluster: Cluster, predicate: Predicate, from_us: int, view: s
 def _messages_at(moment: _Moment) -> list[Envelope]:
     """Return the messages that would have been in flight without the undone steps."""
     if moment.messages is None:
-        raise ProtocolError(
-            "state.messages is read by a method, which splitbrain cannot foresee; read it in the "
-            "invariant's own function, and pass it on"
-        )
+        refuse_unforeseen_read()
     unhandled = []
     unsent: set[int] = set()
     for name, state in moment.states.items():
@@ -310,10 +314,3 @@ def _messages_at(moment: _Moment) -> list[Envelope]:
 
 def _version_of(node: Node) -> _Version:
     return _Version(node.process, snapshot(node.process), node.up)
-
-
-def _copy_with_parts(process: Any) -> Any:
-    twin = copy(process)
-    for part in spec_of(type(process)).inner:
-        setattr(twin, part, _copy_with_parts(getattr(process, part)))
-    return twin

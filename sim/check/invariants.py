@@ -13,7 +13,8 @@ A reply that waits for an fsync leaves after its step, and perhaps no step follo
 that reads the history is also evaluated when a call gets its outcome between steps, one that
 reads the disks when an fsync ends, and one that reads the messages when one is lost or copied.
 
-A predicate is first evaluated when all nodes have booted.
+A predicate is first evaluated when all nodes have booted. `Always` also takes a predicate of
+``(before, after, step)``; see `step_invariants`.
 """
 
 from __future__ import annotations
@@ -32,6 +33,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from splitbrain._runtime.error_attribution import definition, describe_error
 from splitbrain._runtime.watchdog import one_step
 from splitbrain._user_warnings import warn_user
+from splitbrain.protocols.contract import is_step_predicate
 from splitbrain.protocols.step import durable_state, recovered
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.check.evidence import Evidence
@@ -40,6 +42,12 @@ from splitbrain.sim.check.messages_in_flight import watch_messages
 from splitbrain.sim.check.predicates import AllNodes, Envelope, evaluate_predicate, nodes_of_kind
 from splitbrain.sim.check.probes.type_probe import TypeProbe
 from splitbrain.sim.check.result import Obligation, Result
+from splitbrain.sim.check.step_invariants import (
+    FIRST_BOOT,
+    NodeStep,
+    StepInvariant,
+    refuse_programs,
+)
 from splitbrain.sim.check.step_watchers import add_after_step_callback
 from splitbrain.sim.programs.lifecycle import AppUsage
 from splitbrain.sim.programs.real_clock import RealClockWatch
@@ -125,7 +133,7 @@ class ClusterState:
 
     @property
     def operations(self) -> Sequence[OperationRecord]:
-        """The client history so far. The model checker's states do not have it."""
+        """The client history so far."""
         self._inputs.add("history")
         return self._hand_over(self._operations)
 
@@ -415,7 +423,8 @@ class PredicateCheck:
     def _hint_on_crashed_nodes(self, at_us: int) -> str:
         """Point out unseen durable state, if a violation coincides with a crash or recovery."""
         state = self.present
-        if self._last_crash_or_recovery_us != at_us or state._has_read_durable:
+        is_unrelated = self._last_crash_or_recovery_us != at_us
+        if is_unrelated or state._has_read_durable or is_step_predicate(self.predicate):
             return ""
         down = [
             name
@@ -515,6 +524,10 @@ class Always(PredicateCheck):
         super().__init__(cluster, predicate)
         self.from_us = from_us
         self.broken: Result | None = None
+        self._of_steps: StepInvariant | None = None
+        self._step: NodeStep | None = None  # what `_of_steps` is to be asked about
+        if is_step_predicate(predicate):
+            self._watch_steps()
         if from_us:  # like a fault's time, it counts from the end of start-up
             self.from_us = sys.maxsize  # check nothing until that end is known
             cluster.startup.when_complete(lambda us: setattr(self, "from_us", us + from_us))
@@ -524,12 +537,55 @@ class Always(PredicateCheck):
         """The number of states in which the invariant was evaluated."""
         return len(self._evaluations)
 
+    def _watch_steps(self) -> None:
+        nodes = self.present._nodes
+        refuse_programs(node.process for node in nodes.values())
+        for name, node in nodes.items():
+            self.cluster.instrument_node(name)
+            node.avoids_shortcuts = True  # they do not say which event a step has handled
+            node.refresh_fast_path_flags()
+        self._of_steps = StepInvariant(self.predicate)
+        self._of_steps.skip_to(self.present)
+
+    def _on_step(self, node: Node) -> None:
+        if self._of_steps is not None:
+            assert node.stepping is not None
+            if node.id in self._unstarted:
+                self._step = NodeStep(FIRST_BOOT, node.id)
+                if self._is_booting():  # then `_check` does not get this step
+                    self._of_steps.skip_to(self.present)
+            else:
+                self._step = NodeStep.of_event(node.id, node.stepping.event)
+        super()._on_step(node)
+        self._step = None
+
+    def _on_node_event(self, node: NodeId, kind: str, event: int) -> None:
+        if self._of_steps is not None and kind in ("crash", "leave"):
+            self._step = NodeStep("crash", node)
+        super()._on_node_event(node, kind, event)
+        self._step = None
+
     def _after_change(self, nodes: tuple[NodeId, ...], events: tuple[int, ...]) -> None:
         self._check(nodes, events, self.cluster.engine.now)
 
+    @one_step
+    def _evaluate_step(self, of_steps: StepInvariant, at_us: int) -> str | None:
+        step = self._step
+        if step is None:
+            return None
+        if step.kind == FIRST_BOOT or at_us < self.from_us:
+            of_steps.skip_to(self.present)
+            return None
+        self._evaluations.append(self.cluster.engine.now)
+        self._has_read = True  # it may need no more than the step
+        return of_steps.evaluate(self.present, step, self.cluster.warn)
+
     def _check(self, nodes: tuple[NodeId, ...], events: tuple[int, ...], at_us: int) -> None:
-        if self.broken is None and at_us >= self.from_us:
-            why = self.evaluate_predicate()
+        if self.broken is None:
+            if self._of_steps is not None:
+                why = self._evaluate_step(self._of_steps, at_us)
+            else:
+                why = self.evaluate_predicate() if at_us >= self.from_us else None
             if why is not None:
                 hint = self._hint_on_crashed_nodes(at_us) or self._hint_on_unsynced_changes()
                 self.broken = self._evidence(0).violate(

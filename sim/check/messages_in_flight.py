@@ -7,8 +7,9 @@ fsync, travel, be held by a fault, and wait for a receiver that is busy or pause
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NoReturn
 
+from splitbrain.protocols.api import ProtocolError
 from splitbrain.protocols.step import Receive
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.check.step_watchers import add_after_step_callback
@@ -38,6 +39,14 @@ def unhandled_messages(cluster: Cluster) -> list[Envelope]:
 def may_read_messages(predicate: Callable[..., Any]) -> bool:
     """Return whether a predicate, or a function that it refers to, mentions ``messages``."""
     return "messages" in Vocabulary(predicate).names
+
+
+def refuse_unforeseen_read() -> NoReturn:
+    """Raise ProtocolError for a read of past messages, which `may_read_messages` did not expect."""
+    raise ProtocolError(
+        "state.messages is read by a method, which splitbrain cannot foresee; read it in the "
+        "invariant's own function, and pass it on"
+    )
 
 
 class NetworkWatch:

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime.error_attribution import error_location
 from splitbrain.protocols.spec import spec_of
-from splitbrain.scenarios.process.class_loading import invariant_of
+from splitbrain.scenarios.process.class_loading import state_predicate_of
 from splitbrain.sim.check.sometimes_assertions import CoverageMonitor
 from splitbrain.sim.faults import faults as f
 from splitbrain.sim.validation import FieldError, Fields, unknown_name_error
@@ -61,7 +61,7 @@ def _parse(condition: object) -> CoverageCondition:
     if not names or not all(isinstance(name, str) and ":" in name for name in names):
         raise FieldError(condition, _FORMS)
     for name in names:
-        invariant_of(name)
+        state_predicate_of(name)
     return tuple(names)
 
 
@@ -86,7 +86,7 @@ def _outcome(value: object) -> str:
 def monitor_coverage_conditions(cluster: Cluster, scenario: Scenario) -> dict[str, CoverageMonitor]:
     """Install a runtime monitor for each coverage condition that consists of predicates."""
     return {
-        name: CoverageMonitor(cluster, [invariant_of(path) for path in condition])
+        name: CoverageMonitor(cluster, [state_predicate_of(path) for path in condition])
         for name, condition in scenario.sometimes.items()
         if isinstance(condition, tuple)
     }

@@ -14,6 +14,7 @@ from splitbrain._runtime.error_attribution import definition, is_user_code
 from splitbrain._runtime.forked_call import OutOfTime, cpu_limit
 from splitbrain._runtime.introspection.none_analysis import is_bundled
 from splitbrain._runtime.property_coverage import HOW_TO_SILENCE
+from splitbrain.protocols.contract import is_step_predicate
 from splitbrain.protocols.step import durable_state
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.check.corruption.snapshots import Snapshot, take_snapshot
@@ -91,7 +92,8 @@ class Trial:
         self._snapshots: list[Snapshot] = []
         self._accepted = self._errors = 0
         self._last_line = 0  # where the invariant's latest call ended; set by `_trace`
-        self._is_abandoned = False  # set if a call exceeds its time limit
+        # Corrupted states make no steps. It is also set if a call exceeds its time limit.
+        self._is_abandoned = is_step_predicate(predicate)
         helpers = [helper for helper in self.vocabulary.functions if helper is not function]
         is_helper_silenced = any(map(_is_silenced, helpers))
         self._is_silenced = is_helper_silenced or _is_silenced(function)

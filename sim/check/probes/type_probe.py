@@ -13,6 +13,7 @@ from types import FunctionType, NoneType
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from splitbrain._runtime.introspection.none_analysis import is_bundled
+from splitbrain.protocols.contract import is_step_predicate
 from splitbrain.protocols.values import Log, Map
 from splitbrain.sim.check.probes.constant_folding import can_fail
 from splitbrain.sim.check.probes.declared_types import (
@@ -76,8 +77,9 @@ class TypeProbe:
         self._predicate: Any = predicate
         self._classes = tuple(dict.fromkeys(process_classes))
         self._analysis = _Analysis()
-        if type(predicate) is FunctionType and not is_bundled(predicate):
-            self._analysis = _cached_analysis(predicate, self._classes)
+        is_of_state = type(predicate) is FunctionType and not is_step_predicate(predicate)
+        if is_of_state and not is_bundled(self._predicate):
+            self._analysis = _cached_analysis(self._predicate, self._classes)
         self._declared: dict[Field, Types] = {}
         for comparison in self._analysis.comparisons:
             self._declared |= comparison.operands.fields
