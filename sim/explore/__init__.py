@@ -3,10 +3,11 @@
     from splitbrain.sim.explore import Model, always, explore
 
 * Specification: `model`, `properties`, `log_invariants`, `history_properties`, `history_variables`.
-* States: `state_space`, built from `local_states`, `transitions` and `fault_state`.
+* States: `state_space`, built from `local_states`, `transitions` and `fault_state`. On demand
+  (`refusals`), they include the `calls` so far and the properties' `memories`.
 * Search: `explorer` selects `search`, `random_walks`, `partial_order`, `symmetry` or `parallel`;
   `iterative_bounds` repeats the search with growing bounds.
-* Checking: `property_checker` during the search, `liveness` afterwards.
+* Checking: `property_checker` and `evaluation` during the search, `liveness` afterwards.
 * Output: `result`, with `verdicts` and `counterexample_paths`.
 * Delta debugging: `shrink`.
 """

@@ -80,7 +80,7 @@ def path_from_encoded_states(
             if candidate == step and successor[0] == after[0]
         )
         moves.append(move)
-    return Path(tuple(path_steps), loop, start, tuple(moves))
+    return Path(tuple(path_steps), loop, start, tuple(moves), space.model.tracks_calls)
 
 
 def replay_in_state_space(

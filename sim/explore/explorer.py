@@ -15,10 +15,12 @@ from splitbrain.sim.explore.counterexample_paths import (
     path_from_fingerprints,
 )
 from splitbrain.sim.explore.limits import Budget, BudgetExhausted, Progress
+from splitbrain.sim.explore.memories import state_space_of
 from splitbrain.sim.explore.model import Model, OmittedCheck
 from splitbrain.sim.explore.properties import Property
 from splitbrain.sim.explore.property_checker import Discovery, PropertyChecker
 from splitbrain.sim.explore.random_walks import Walks, run_pct_search, run_random_walks
+from splitbrain.sim.explore.refusals import NotInModel, UntrackedCalls, UntrackedMemory
 from splitbrain.sim.explore.result import Exploration, Path
 from splitbrain.sim.explore.search import (
     SearchState,
@@ -26,8 +28,6 @@ from splitbrain.sim.explore.search import (
     depth_first_search,
     iterative_deepening_search,
 )
-from splitbrain.sim.explore.state import NotInModel
-from splitbrain.sim.explore.state_space import StateSpace
 from splitbrain.sim.explore.verdicts import (
     has_handlers,
     obligation_of,
@@ -98,20 +98,35 @@ def explore(
         run.walks = Walks(
             count=walks, steps=100 if depth is None else depth, seed=seed, bug_depth=bug_depth
         )
-        if symmetry or (symmetry is None and model.symmetric):
+        is_symmetric = symmetry or (symmetry is None and model.symmetric)
+        if (reduction or is_symmetric) and (read := _recorded_past(model)):
+            # Both would merge executions that the property may tell apart by what it has recorded.
+            name = "partial-order" if reduction else "symmetry"
+            run.notes.append(f"{name} reduction is off, because a property reads {read}")
+            return run.execute(reduction=False)
+        if is_symmetric:
             from splitbrain.sim.explore.symmetry import Symmetry
 
             run.search.canonical = Symmetry(run.space).canonical_fingerprint
         return run.execute(reduction=reduction)
 
-    while True:
-        try:
-            bounded = search(model, time_s, continues=False)
-            break
-        except NotInModel as error:
-            if not error.property_name:
-                raise
-            model = _without_property(model, error)
+    def search_on_demand(
+        model: Model, time_s: float | None, *, continues: bool
+    ) -> tuple[Model, Exploration]:
+        """Search again whenever a predicate reads something that the states lack."""
+        while True:
+            try:
+                return model, search(model, time_s, continues=continues)
+            except UntrackedCalls:
+                model = model.but(tracks_calls=True)
+            except UntrackedMemory as untracked:
+                model = _with_memory(model, untracked.property_name)
+            except NotInModel as error:
+                if not error.property_name:
+                    raise
+                model = _without_property(model, error)
+
+    model, bounded = search_on_demand(model, time_s, continues=False)
     passed_at_end = tuple(
         prop
         for prop in model.properties
@@ -121,8 +136,25 @@ def explore(
         return bounded
     # Continuing every state is slow and can only withdraw a pass, so it has a search of its own.
     left_s = None if time_s is None else round(max(time_s - bounded.time_s, 0), 1)
-    continued = search(model.but(properties=passed_at_end), left_s, continues=True)
+    _, continued = search_on_demand(model.but(properties=passed_at_end), left_s, continues=True)
     return _merge(bounded, continued)
+
+
+def _with_memory(model: Model, name: str) -> Model:
+    if not name:
+        raise NotInModel(
+            "state.memory is read by a predicate that does not see every step; in the model "
+            "checker, only those of always and on_step have a memory"
+        ) from None
+    properties = [replace(p, remembers=True) if p.name == name else p for p in model.properties]
+    return model.but(properties=tuple(properties))
+
+
+def _recorded_past(model: Model) -> str:
+    """Name what the model's states record of their past for the predicates, if anything."""
+    if any(prop.remembers for prop in model.properties):
+        return "state.memory"
+    return "state.operations" if model.tracks_calls else ""
 
 
 def _without_property(model: Model, error: NotInModel) -> Model:
@@ -186,7 +218,7 @@ class _Run:
         self, model: Model, strategy: Strategy, budget: Budget, continues: bool = False
     ) -> None:
         self.model, self.strategy, self.budget = model, strategy, budget
-        self.space = StateSpace(model)
+        self.space = state_space_of(model)
         self.checker = PropertyChecker(self.space, continues=continues)
         self.search = SearchState(self.space, self.checker, budget)
         self.walks = Walks()

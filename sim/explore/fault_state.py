@@ -14,6 +14,7 @@ from splitbrain.protocols import canonical
 from splitbrain.protocols.contract import kind_of
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.check.agreement import LEARNED
+from splitbrain.sim.explore.calls import Calls, calls_after_step, may_change_calls
 from splitbrain.sim.explore.hashing import hash_to_int128
 from splitbrain.sim.explore.history_variables import Entry, HistoryTable
 from splitbrain.sim.explore.model import Model
@@ -31,12 +32,16 @@ class Environment(NamedTuple):
         side: The current network partition.
         history: The value of the model's own history variable.
         history_ids: The value of each property's history variable, as an id in its `HistoryTable`.
+        calls: The calls so far, if the model tracks them.
+        memories: The digest of each remembering property's ``state.memory``; see `memories`.
     """
 
     left: tuple[int, ...]
     side: int
     history: Any
     history_ids: tuple[int, ...] = ()
+    calls: Calls = ()
+    memories: tuple[bytes, ...] = ()
 
 
 class EnvironmentTable:
@@ -94,9 +99,8 @@ class EnvironmentTable:
             table.hashes[history_id]
             for table, history_id in zip(self.remembered, environment.history_ids, strict=True)
         ]
-        return hash_to_int128(
-            "world", environment.left, environment.side, environment.history, *history_hashes
-        )
+        left, side, history, _, calls, memories = environment
+        return hash_to_int128("world", left, side, history, *history_hashes, *calls, *memories)
 
     def id_after_step(self, number: int, step: int) -> int:
         """Return the id of the environment that a step leads to from the one with id ``number``.
@@ -130,6 +134,8 @@ class EnvironmentTable:
         if self.model.record is not None and step.node not in self._byzantine:
             history = self.model.record(environment.history, step)
             environment = environment._replace(history=history)
+        if self.model.tracks_calls:
+            environment = environment._replace(calls=calls_after_step(environment.calls, step))
         if entries:
             variables = zip(self.remembered, environment.history_ids, entries, strict=True)
             history_ids = tuple(
@@ -154,6 +160,8 @@ class EnvironmentTable:
 
     def may_update_history(self, step: int) -> bool:
         """Return whether a step may update a history variable of the model or of a property."""
+        if self.model.tracks_calls and may_change_calls(self.steps[step]):
+            return True
         return self.model.record is not None or bool(self.history_entries_for_step(step))
 
     def history_entries_for_step(self, step: int) -> StepEntries:

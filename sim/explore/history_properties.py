@@ -69,7 +69,7 @@ def linearizable(
     return replace(prop, bundled_check="linearizable") if is_plain else prop
 
 
-vars(linearizable)["bundled_check"] = "linearizable"  # so that a contract need not call it
+vars(linearizable)["contract_entry"] = "linearizable"  # so that a contract need not call it
 
 
 def consistent(

@@ -164,7 +164,7 @@ class HistoryTable:
             return True
         recorded = (self.entries[entry_id] for entry_id in history)
         kinds = [old.kind for old in recorded if old.id == entry.id and old.node == entry.node]
-        return kinds == ["call"]
+        return "call" in kinds and "reply" not in kinds  # an observation has the id of call 0
 
     def _insertion_index(self, new: int, history: tuple[int, ...]) -> int:
         """Return the index at which to insert an event to keep the history in canonical order.

@@ -21,12 +21,13 @@ from multiprocessing.connection import Connection, wait
 from splitbrain._runtime.gc_tuning import rare_gc
 from splitbrain.sim.check.result import Result
 from splitbrain.sim.explore.limits import Budget, BudgetExhausted, describe_depth_limit
+from splitbrain.sim.explore.memories import state_space_of
 from splitbrain.sim.explore.model import Model
 from splitbrain.sim.explore.properties import Property
 from splitbrain.sim.explore.property_checker import PropertyChecker
 from splitbrain.sim.explore.result import Exploration
 from splitbrain.sim.explore.search import SearchState
-from splitbrain.sim.explore.state_space import EncodedState, StateSpace
+from splitbrain.sim.explore.state_space import EncodedState
 from splitbrain.sim.explore.verdicts import (
     verdict_for_reached_goal,
     verdict_when_nothing_found,
@@ -72,7 +73,7 @@ class _Coordinator:
         self.model = model
         self.budget = budget
         self.worker_count = workers
-        space = StateSpace(model)
+        space = state_space_of(model)
         checker = PropertyChecker(space, continues=continues)
         self.report_builder = ReportBuilder(SearchState(space, checker, budget))
         self.frontier: list[EncodedState] = []

@@ -13,9 +13,11 @@ from splitbrain.sim.check.predicates import (
     failure_message_or_none,
 )
 from splitbrain.sim.check.result import Obligation, Unknown, Violated
+from splitbrain.sim.explore.evaluation import evaluate_on_state, evaluate_on_transition
 from splitbrain.sim.explore.history_variables import HistoryTable
+from splitbrain.sim.explore.memories import RememberingSpace
 from splitbrain.sim.explore.properties import Property
-from splitbrain.sim.explore.state import MESSAGES, NODES, NotInModel, State
+from splitbrain.sim.explore.state import MESSAGES, NODES, State
 from splitbrain.sim.explore.state_space import EncodedState, StateSpace
 from splitbrain.sim.explore.termination import NEVER_ENDS, Continuations
 
@@ -72,9 +74,12 @@ class PropertyChecker:
         self.space = space
         properties = space.model.properties
         self._node_invariants = [prop for prop in properties if prop.kind == "each"]
-        self._step_invariants = [prop for prop in properties if prop.kind == "step"]
+        # The state space evaluates the properties that remember, and its states have their answers.
+        self._remembering = space if isinstance(space, RememberingSpace) else None
+        others = [prop for prop in properties if not prop.remembers]
+        self._step_invariants = [prop for prop in others if prop.kind == "step"]
         self._global_invariants = [
-            prop for prop in properties if prop.kind == "always" and prop.memory is None
+            prop for prop in others if prop.kind == "always" and prop.memory is None
         ]
         # Each of these comes with the index of the history variable that it reads.
         self._history_properties = [
@@ -136,6 +141,7 @@ class PropertyChecker:
             or self._node_invariants
             or self._unreached
             or self._history_properties
+            or self._remembering
         )
 
     def check_state(self, code: EncodedState) -> bool:
@@ -146,6 +152,11 @@ class PropertyChecker:
         if self._history_properties and environment_id not in self._checked_environment_ids:
             self._checked_environment_ids.add(environment_id)
             self._check_histories(code, environment_id)
+        if self._remembering is not None:
+            for prop, why in self._remembering.complaints(code):
+                self.counts[prop.name] += 1
+                if why is not None:
+                    self._record_violation(prop, Discovery(code, why))
         if self._global_invariants or self._unreached:
             self._check_global_invariants(code)
         if self._must_settle and not self._has_violation:
@@ -233,11 +244,9 @@ class PropertyChecker:
             if prop.at_end and not state.over:
                 continue
             self.counts[prop.name] += 1
-            try:
-                why = evaluate_predicate(prop.predicate, state)
-            except NotInModel as error:
-                error.property_name = prop.name if prop.is_optional else ""
-                raise
+            # Like `finally` in a simulation, `at_end` sees one state and has nothing to recall.
+            shown = State(self.space, code, memory={}) if prop.at_end else state
+            why = evaluate_on_state(prop, shown)
             if why is not None:
                 self._record_violation(prop, Discovery(code, why))
         for prop in tuple(self._unreached):
@@ -261,14 +270,12 @@ class PropertyChecker:
 
         ``moves`` lists the transitions to check; by default, all transitions out of the state.
         """
-        before = State(self.space, code)
         if moves is None:
             moves = self.space.steps_and_successors(code)
         for step_id, successor in moves:
-            after = State(self.space, successor)
             for prop in self._step_invariants:
                 self.counts[prop.name] += 1
-                why = evaluate_predicate(prop.predicate, before, after, self.space.steps[step_id])
+                why = evaluate_on_transition(prop, self.space, code, step_id, successor)
                 if why is not None:
                     self._record_violation(prop, Discovery(code, why, step_id, successor))
         return self._has_violation

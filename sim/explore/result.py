@@ -68,13 +68,15 @@ class Path:
     For an infinite execution, ``loop`` is the step at which the repeating cycle begins.
 
     For replay, ``start`` is the index of the initial state, and each item of ``moves`` is an index
-    into the steps that are enabled at that point.
+    into the steps that are enabled at that point. ``tracks_calls`` is that of the searched `Model`,
+    because it decides the calls' ids.
     """
 
     steps: tuple[PathStep, ...]
     loop: int | None = None
     start: int = 0
     moves: tuple[int, ...] = ()
+    tracks_calls: bool = False
 
     def __str__(self) -> str:
         lines = [str(step) for step in self.steps]

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, NoReturn
 
-from splitbrain.protocols.api import ProtocolError
 from splitbrain.protocols.values import NodeId
 from splitbrain.sim.check.predicates import AllNodes, nodes_of_kind
+from splitbrain.sim.explore.refusals import NotInModel, UntrackedCalls, UntrackedMemory
 from splitbrain.sim.explore.steps import CRASH, Envelope
 
 if TYPE_CHECKING:
+    from splitbrain.sim.explore.calls import Call
     from splitbrain.sim.explore.fault_state import Environment
     from splitbrain.sim.explore.local_states import LocalState
     from splitbrain.sim.explore.state_space import EncodedState, StateSpace
@@ -19,31 +20,32 @@ NODES, WORLD, MESSAGES = 0, 1, 2
 """How much of a state a predicate has read: nodes only, also the environment, or also messages."""
 
 
-class NotInModel(ProtocolError):
-    """A predicate has read something that only the state of a simulated run has.
-
-    Attributes:
-        property_name: The predicate's property, if the search may go on without it.
-    """
-
-    property_name = ""
-
-
 class State:
     """A read-only view of one global state. Do not modify or retain the objects it returns.
 
     The model checker passes a ``State`` to each invariant. A simulated run passes a different
     object, but both support ``state["n1"]``, ``state.processes``, ``state.values()``,
     ``state.items()``, ``state.of_kind("server")``, ``state.all``, ``state.nodes``,
-    ``state.messages`` and ``state.durable("n1")``. An invariant that uses only these can therefore
-    be both model-checked and simulated.
+    ``state.messages``, ``state.durable("n1")``, ``state.operations`` and ``state.memory``. An
+    invariant that uses only these can therefore be both model-checked and simulated.
     """
 
-    __slots__ = ("_environment_id", "_local_ids", "_message_ids", "_space", "read")
+    __slots__ = (
+        "_environment_id",
+        "_local_ids",
+        "_memory",
+        "_message_ids",
+        "_space",
+        "hidden",
+        "read",
+    )
 
-    def __init__(self, space: StateSpace, code: EncodedState) -> None:
-        self._space = space
+    def __init__(
+        self, space: StateSpace, code: EncodedState, memory: dict[Any, Any] | None = None
+    ) -> None:
+        self._space, self._memory = space, memory
         _, self._local_ids, self._message_ids, self._environment_id = code
+        self.hidden: tuple[NodeId, ...] = ()  # the nodes that the current predicate does not see
         self.read = NODES  # the parts read so far; the predicate's result depends only on these
 
     def __getitem__(self, node: NodeId) -> Any:
@@ -63,7 +65,7 @@ class State:
     @property
     def processes(self) -> list[Any]:
         """The processes of the live, non-Byzantine nodes, in node order."""
-        if self._space.model.twins:
+        if self._space.model.twins or self.hidden:
             return [process for _, process in self.items()]
         by_id = self._space.locals.ghosts
         return [by_id[local_id] for local_id in self._local_ids if by_id[local_id] is not None]
@@ -80,11 +82,11 @@ class State:
     def items(self) -> list[tuple[str, Any]]:
         """Return ``(node id, process)`` for the live, non-Byzantine nodes."""
         processes_by_id = self._space.locals.ghosts
-        byzantine = self._space.model.byzantine
+        left_out = self._space.model.byzantine.union(self.hidden)
         return list(
             (node, processes_by_id[local_id])
             for node, local_id in zip(self._space.names, self._local_ids, strict=True)
-            if processes_by_id[local_id] is not None and node not in byzantine
+            if processes_by_id[local_id] is not None and node not in left_out
         )
 
     @property
@@ -99,8 +101,8 @@ class State:
     @property
     def nodes(self) -> tuple[NodeId, ...]:
         """The ids of all non-Byzantine nodes, including those that are down."""
-        byzantine = self._space.model.byzantine
-        return tuple(node for node in self._space.names if node not in byzantine)
+        left_out = self._space.model.byzantine.union(self.hidden)
+        return tuple(node for node in self._space.names if node not in left_out)
 
     def durable(self, node: NodeId) -> dict[str, Any]:
         """Return a node's durable fields, which are available even while it is down."""
@@ -127,37 +129,26 @@ class State:
         return self._read_environment().history
 
     @property
-    def operations(self) -> NoReturn:
-        """Raises ``ProtocolError``: only simulated runs have the client history so far.
-
-        A state of the model does not record how it was reached.
-        """
-        raise NotInModel(
-            "an invariant reads state.operations, which the model checker does not have; use a "
-            "history check such as linearizable, or a history variable and state.history"
-        )
+    def operations(self) -> list[Call]:
+        """The calls so far, as in a simulated run, but without their times."""
+        if not self._space.model.tracks_calls:
+            raise UntrackedCalls
+        return list(self._read_environment().calls)
 
     @property
-    def memory(self) -> NoReturn:
-        """Raises ``ProtocolError``: one dict cannot serve the many executions of a search."""
-        raise NotInModel(
-            "an invariant reads state.memory, which the model checker does not have; check it in "
-            "a simulated run or a campaign, or use Model.record and state.history"
-        )
+    def memory(self) -> dict[Any, Any]:
+        """What the property has remembered in the execution that has led to this state."""
+        if self._memory is None:
+            raise UntrackedMemory
+        return self._memory
 
     def local_time(self, node: NodeId) -> NoReturn:
         """Raise ``ProtocolError``: local time can be read only in simulated runs."""
-        raise NotInModel(
-            f"an invariant calls state.local_time({node!r}), which the model checker does not "
-            "have; check this invariant in a simulated run or a campaign"
-        )
+        raise NotInModel.of_reading(f"the time state.local_time({node!r})")
 
     def has_disk_lost(self, node: NodeId, field: str) -> NoReturn:
         """Raise ``ProtocolError``: a state does not record what its disks have lost."""
-        raise NotInModel(
-            "an invariant calls state.has_disk_lost, which the model checker does not have; check "
-            "this invariant in a simulated run or a campaign"
-        )
+        raise NotInModel.of_reading("state.has_disk_lost")
 
     @property
     def crashes_left(self) -> int:

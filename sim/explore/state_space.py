@@ -16,6 +16,7 @@ from collections.abc import Container, Iterator
 
 from splitbrain._runtime.example_tally import record_simulation
 from splitbrain.protocols.step import Start
+from splitbrain.sim.explore.calls import calls_after_handler
 from splitbrain.sim.explore.fault_state import Environment, EnvironmentTable
 from splitbrain.sim.explore.hashing import MASK, hash_to_int128
 from splitbrain.sim.explore.local_states import LocalStateTable, LocalTransition
@@ -54,6 +55,9 @@ class StateSpace:
         # Partition → the local states of all nodes → their transitions.
         self._groups: list[dict[tuple[int, ...], Group]] = [{} for _ in self.worlds.sides]
         self._queue_hashes: dict[tuple[int, ...], int] = {}
+        # The partition, a local state and the id of the next call → that node's own transitions.
+        self._own_outcomes: dict[tuple[int, int, int], list[Outcome]] = {}
+        self._tracks_calls = model.tracks_calls
 
     @property
     def known_envelopes(self) -> list[Envelope]:
@@ -136,7 +140,10 @@ class StateSpace:
         if group is None:
             group = self._transitions_by_node(side, numbers)
         tables, moves_without_message = group
-        moves = moves_without_message.copy()
+        if self._tracks_calls:
+            moves = self._moves_with_next_call(side, numbers, len(self.worlds.known[world].calls))
+        else:
+            moves = moves_without_message.copy()
         dst = self.outcomes.dst
         deliverable = self._mask_fifo_blocked_messages(net) if self.fifo else net
         for message_index, message in enumerate(deliverable):
@@ -149,6 +156,19 @@ class StateSpace:
                 tables[slot][message] = outcomes
             if outcomes:
                 moves.append((slot, message_index, outcomes))
+        return moves
+
+    def _moves_with_next_call(
+        self, side: int, numbers: tuple[int, ...], call_id: int
+    ) -> list[tuple[int, int, list[Outcome]]]:
+        """Return the transitions that need no message, if the next call gets the given id."""
+        moves = []
+        for slot, number in enumerate(numbers):
+            key = (side, number, call_id)
+            if key not in self._own_outcomes:
+                self._own_outcomes[key] = self.outcomes.local_transitions(*key)
+            if outcomes := self._own_outcomes[key]:
+                moves.append((slot, -1, outcomes))
         return moves
 
     def _transitions_by_node(self, side: int, numbers: tuple[int, ...]) -> Group:
@@ -284,10 +304,42 @@ class StateSpace:
                 if after is not None:
                     _, _, _, _, step, _, _ = outcome
                     yield step, after
+        yield from self.partition_successors(code)
+
+    def partition_successors(self, code: EncodedState) -> Iterator[tuple[int, EncodedState]]:
+        """Yield ``(step id, successor)`` for every step that starts or heals a partition."""
         if self.worlds.moves_possible:
             _, numbers, net, world = code
             for step, next_world in self.worlds.partition_transitions(world):
                 yield step, self.encode_state(numbers, net, next_world)
+
+    def state_before_crash(self, code: EncodedState, step_id: int) -> EncodedState | None:
+        """Return the state between a step's handler and the crash that cuts the step short.
+
+        A simulation shows that state to its invariants, whereas the model has a single transition.
+        Return None if the step from ``code`` is not cut short.
+        """
+        completed = self.outcomes.uninterrupted.get(step_id)
+        if completed is None:
+            return None
+        _, numbers, net, world = code
+        number, sent, _, consumed, _, _, _ = completed
+        step = self.steps[step_id]
+        slot, index = self.names.index(step.node), -1
+        if consumed:
+            index = next(
+                n for n, one in enumerate(net) if self.known_envelopes[one] is step.envelope
+            )
+        if not self.counts:
+            sent, _ = self._network_after_step(net, index, sent, consumed)
+        if self._tracks_calls:  # only the replies that escape the crash have reached their callers
+            environment = self.worlds.known[world]
+            calls = calls_after_handler(environment.calls, step)
+            world = self.worlds.intern(environment._replace(calls=calls))
+        rest = net[:index] + net[index + 1 :] if consumed else net
+        return self.encode_state(
+            (*numbers[:slot], number, *numbers[slot + 1 :]), rest + sent, world
+        )
 
     def apply_transition(self, code: EncodedState, move: Move) -> EncodedState | None:
         """Return the state after a transition, or None if it would exceed a bound."""

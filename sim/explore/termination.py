@@ -95,10 +95,12 @@ class Continuations:
             sender = ours.names.index(src)
             self._message_ids.append(ours.outcomes.intern_message(sender, Send(dst, message)))
         for environment in theirs.worlds.known[len(self._environment_ids) :]:
-            self._environment_ids.append(ours.worlds.intern(environment._replace(history_ids=())))
+            self._environment_ids.append(
+                ours.worlds.intern(environment._replace(history_ids=(), memories=()))
+            )
 
     def _rests_satisfied(self, prop: Property, code: EncodedState) -> bool:
-        state = State(self._space, code)
+        state = State(self._space, code, memory={})
         if not state.idle:
             return False
         try:

@@ -7,6 +7,7 @@ from typing import Any
 
 from splitbrain.protocols.step import Fire, Invoke, Receive, Send
 from splitbrain.protocols.values import NodeId
+from splitbrain.sim.explore.calls import has_reply
 from splitbrain.sim.explore.fault_state import EnvironmentTable
 from splitbrain.sim.explore.hashing import hash_to_16_bytes, hash_to_int128
 from splitbrain.sim.explore.local_states import LocalState, LocalStateTable, LocalTransition
@@ -45,6 +46,8 @@ class TransitionCache:
         self.dst: list[int] = []
         self.src: list[int] = []
         self.hashes: list[int] = []
+        # The id of a step that a crash cuts short → the outcome of that step without the crash.
+        self.uninterrupted: dict[int, Outcome] = {}
         self._numbers: dict[bytes, int] = {}  # message ids, by digest
         self._slots = {node: slot for slot, node in enumerate(locals_.names)}
         self._calls = _build_invocations_by_node(model, locals_)
@@ -92,8 +95,13 @@ class TransitionCache:
 
     # -- transitions --------------------------------------------------------------------------
 
-    def local_transitions(self, side: int, number: int) -> list[Outcome]:
-        """Return a node's transitions that need no message: timers, calls, crash and recovery."""
+    def local_transitions(
+        self, side: int, number: int, call_id: int | None = None
+    ) -> list[Outcome]:
+        """Return a node's transitions that need no message: timers, calls, crash and recovery.
+
+        If the model tracks calls, their ids depend on the other nodes, so one needs a ``call_id``.
+        """
         local = self.locals.known[number]
         name = self.locals.names[local.slot]
         if local.state is None:
@@ -102,14 +110,14 @@ class TransitionCache:
             done = self.locals.recovery_transitions(local)
             return list(self._event_outcomes(side, number, done, Step("recover", name, None), None))
         outcomes: list[Outcome] = []
-        for step, steps in self._local_events(local, name):
+        for step, steps in self._local_events(local, name, call_id):
             outcomes += self._event_outcomes(side, number, steps, step, None)
         if self._crashable[local.slot]:
             outcomes += self._crash_outcomes(number, local, Step("crash", name, None, cost=CRASH))
         return outcomes
 
     def _local_events(
-        self, local: LocalState, name: str
+        self, local: LocalState, name: str, call_id: int | None
     ) -> Iterator[tuple[Step, Iterator[LocalTransition]]]:
         max_timeouts = self.model.max_timeouts_of(name)
         may_fire = max_timeouts is None or local.fired < max_timeouts
@@ -125,6 +133,10 @@ class TransitionCache:
         calls = self._calls[local.slot]
         if local.called < len(calls) and local.waiting < 0:
             call = calls[local.called]
+            if self.model.tracks_calls:
+                if call_id is None:
+                    return
+                call = Invoke(call_id, call.operation)
             before_handler = local._replace(called=local.called + 1, waiting=call.id)
             yield Step("call", name, call), self.locals.handler_transitions(before_handler, call)
 
@@ -159,7 +171,8 @@ class TransitionCache:
             return True
         if self.model.keep_ignored and self.steps[step].kind == "deliver":
             return bool(self.steps[step].effects)
-        return is_consumed or changes_environment
+        # A reply counts whether or not calls are tracked, so that a path has the same moves.
+        return is_consumed or changes_environment or has_reply(self.steps[step])
 
     def _event_outcomes(
         self, side: int, number: int, steps: Any, step: Step, envelope: int | None
@@ -171,13 +184,18 @@ class TransitionCache:
         is_consumed = envelope is not None and not self._is_set
         slot = self.locals.known[number].slot
         for done in steps:
-            yield self._completed_step_outcome(
+            completed = self._completed_step_outcome(
                 side, number, done, step, envelope, is_consumed=is_consumed
             )
-            if self._crashable[slot]:
-                yield from self._mid_step_crash_outcomes(
-                    side, number, done, step, envelope, is_consumed=is_consumed
-                )
+            yield completed
+            if not self._crashable[slot]:
+                continue
+            for outcome in self._mid_step_crash_outcomes(
+                side, number, done, step, envelope, is_consumed=is_consumed
+            ):
+                _, _, _, _, step_id, _, _ = outcome
+                self.uninterrupted[step_id] = completed
+                yield outcome
 
     def _completed_step_outcome(
         self,

@@ -12,6 +12,7 @@ from typing import Any
 from splitbrain._runtime.gc_tuning import rare_gc
 from splitbrain._runtime.watchdog import start_watchdog
 from splitbrain.sim.explore.property_checker import Gap
+from splitbrain.sim.explore.refusals import Untracked
 from splitbrain.sim.explore.search import SearchState
 from splitbrain.sim.explore.state_space import EncodedState
 
@@ -137,7 +138,7 @@ def run_worker(
                 pipe.send(worker.expand_level())
     except EOFError, BrokenPipeError:  # the parent has exited
         pass
-    except Exception as error:
+    except (Exception, Untracked) as error:
         pipe.send(error)
     for inbox in inboxes:
         inbox.cancel_join_thread()

@@ -203,11 +203,10 @@ def below_two(state):
     return all(state.durable(node)["count"] < 2 for node in state.nodes)
 
 
-def test_the_model_checker_has_durable_fields_but_no_memory():
+def test_the_model_checker_has_durable_fields_and_a_memory():
     assert sb.explore(counters(below_two), timeouts=1, crashes=1).passed
     assert not sb.explore(counters(below_two), timeouts=2, crashes=1).passed
-    with pytest.raises(sb.ProtocolError, match=r"state\.memory"):
-        sb.explore(counters(never_decreases), timeouts=1)
+    assert sb.explore(counters(never_decreases), timeouts=1).passed
 
 
 @sb.process

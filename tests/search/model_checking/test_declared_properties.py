@@ -19,11 +19,21 @@ def reads_calls(state):
     return len(state.operations) < 99
 
 
+def reads_clock(state):
+    return state.local_time("n1") >= 0
+
+
+def reads_time_of_call(state):
+    return all(call.invoked_us >= 0 for call in state.operations)
+
+
 def all_own(state):
     return all(p.owned for p in state.values())
 
 
-@sb.contract(always=[remembers_late, reads_calls], eventually=[all_own])
+@sb.contract(
+    always=[remembers_late, reads_calls, reads_clock, reads_time_of_call], eventually=[all_own]
+)
 class Demanding(Names):
     pass
 
@@ -37,9 +47,10 @@ def test_properties_that_need_a_simulation_are_named_and_the_others_checked(work
     with pytest.warns(UserWarning, match="did not check"):
         found = sb.explore(Demanding, nodes=2, workers=workers).exploration
     assert found.verdict.verdict == "ok"
-    assert [name.partition(":")[2] for name in found.results] == ["one_owner"]
+    checked = [name.partition(":")[2] for name in found.results]
+    assert checked == ["one_owner", "remembers_late", "reads_calls"]
     omitted = {check.name.partition(":")[2] for check in found.omitted}
-    assert omitted == {"remembers_late", "reads_calls", "all_own"}
+    assert omitted == {"reads_clock", "reads_time_of_call", "all_own"}
 
 
 @pytest.mark.parametrize("cls", [GivesTwice, DemandingAndWrong])
@@ -49,5 +60,19 @@ def test_a_declared_invariant_is_refuted_and_the_replay_violates_it(cls):
 
 
 def test_an_invariant_that_is_given_to_the_model_checker_is_still_an_error():
-    with pytest.raises(ProtocolError, match=r"state\.operations"):
-        sb.explore(Names, nodes=2, invariants=[reads_calls])
+    with pytest.raises(ProtocolError, match=r"state\.local_time"):
+        sb.explore(Names, nodes=2, invariants=[reads_clock])
+
+
+def nobody_has_led(state):
+    """Reads a field that only the servers have."""
+    assert state.nodes == ("n1",)
+    return all(server.current_term == 0 for server in state.values())
+
+
+def test_an_invariant_of_a_scenario_sees_no_clients_as_in_a_simulation():
+    scenario = sb.load("hunt-bare-raft", nodes=1, checks=[{"always": {"that": nobody_has_led}}])
+    assert sb.explore(scenario, clients=1, timeouts=0).passed
+    result = sb.explore(scenario, clients=1, timeouts=1)
+    assert "the predicate is false" in result.verdict.why
+    assert "the predicate is false" in result.run.verdict.why

@@ -19,7 +19,7 @@ from functools import cache, partial
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.protocols.commit.transactions import Transact
-from splitbrain.protocols.contract import declaration_of, has_role
+from splitbrain.protocols.contract import declaration_of, has_role, is_step_predicate
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.declared_checks import is_declared_function
 from splitbrain.scenarios.checks.inputs.checker_inputs import is_bundled
@@ -46,7 +46,7 @@ from splitbrain.sim.explore.history_properties import (
 from splitbrain.sim.explore.history_variables import Entry, step_entries
 from splitbrain.sim.explore.log_invariants import with_log_invariants
 from splitbrain.sim.explore.model import Model, OmittedCheck
-from splitbrain.sim.explore.properties import Property, always, at_end, witness
+from splitbrain.sim.explore.properties import Property, always, at_end, on_step, witness
 from splitbrain.sim.explore.state import State
 from splitbrain.sim.explore.steps import Step
 from splitbrain.sim.history.from_simulation import call_to_op_key_value
@@ -118,7 +118,7 @@ def _translate(
 def _properties(spec: CheckSpec, model: Model, scenario: Scenario) -> Iterator[Property]:
     emits = {kind for cls in scenario.kinds.classes for kind in declaration_of(cls).emits}
     if spec.id == "always" and not spec.parameters.get("from_us"):
-        yield invariant(spec.parameters["that"])
+        yield replace(invariant(spec.parameters["that"]), hidden=clients_of(model, scenario))
     elif spec.id == "finally":
         yield at_end(spec.parameters["that"], invariant_of(spec.parameters["that"]))
     elif spec.id == "converged":
@@ -159,6 +159,11 @@ def _properties(spec: CheckSpec, model: Model, scenario: Scenario) -> Iterator[P
             yield linearizable(sequential_spec, read=_read)
         else:
             yield consistent(sequential_spec, spec.id, len(calls), read=_read)
+
+
+def clients_of(model: Model, scenario: Scenario) -> tuple[NodeId, ...]:
+    """Return the nodes that a model has for its traffic. A simulation's invariants see none."""
+    return tuple(node for node in model.nodes if node not in (*scenario.nodes, *model.twins))
 
 
 def _convergence(model: Model, scenario: Scenario, field: str) -> Iterator[Property]:
@@ -207,13 +212,18 @@ def _calls_of(operation: type) -> Any:
 
 
 def invariant(path: str) -> Property:
-    """Import ``module:function`` as an invariant over a `splitbrain.sim.explore.State`.
+    """Import ``module:function`` as an invariant of states or of steps.
 
     Raises:
         FieldError: If there is no such function.
     """
     try:
         function = import_object(path)
-        return function if isinstance(function, Property) else always(path, invariant_of(path))
+        if isinstance(function, Property):
+            return function
+        predicate = invariant_of(path)
     except FieldError as error:
         raise error.with_path_prefix("invariant") from None
+    if is_step_predicate(predicate):
+        return replace(on_step(path, predicate), sees_node_steps=True)
+    return always(path, predicate)
