@@ -18,6 +18,7 @@ from splitbrain.scenarios.checks.registry import attach
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.trace_header import header
+from splitbrain.search.model_checking.checks import clients_of
 from splitbrain.search.model_checking.models import limits, model_of_scenario
 from splitbrain.sim.check.result import Result, Violated
 from splitbrain.sim.check.stream import record_stream_order
@@ -83,7 +84,7 @@ def replay_path(
     Raises:
         ValueError: If the model has no such path. Without ``strict``, the run ends early instead.
     """
-    space = StateSpace(search.model(scenario)[0])
+    space = StateSpace(search.model(scenario)[0].but(tracks_calls=path.tracks_calls))
     steps = replay_in_state_space(space, path, strict=strict)
     twins = space.model.twins
     faults = Plan((*(_twin(scenario, name) for name in twins.values()), *_faults(steps)))
@@ -93,6 +94,8 @@ def replay_path(
     for name in space.names:
         cluster.add(name, space.locals.new_process(name))
     found = {**search.to_json(), "start": path.start, "moves": path.moves}
+    if path.tracks_calls:
+        found["tracks_calls"] = True
     head = {**header(scenario, 1, faults), "on": "explorer", "explored": found}
     cluster.attach_recorder(Recorder({**head, "nodes": list(space.names)}))
     usage = [Usage(n, fault, 1) for n, fault in enumerate(faults)]
@@ -122,7 +125,7 @@ def located_in(run: RunResult, result: Result) -> Result:
 def replay_from_header(scenario: Scenario, explored: Mapping[str, Any]) -> ExploredRun:
     """Reproduce a model-checker run from the ``explored`` entry of its trace header."""
     search = Search(explored["options"], tuple(explored["limits"]), tuple(explored["ignore"]))
-    path = Path((), None, explored["start"], tuple(explored["moves"]))
+    path = Path((), None, explored["start"], tuple(explored["moves"]), "tracks_calls" in explored)
     return replay_path(scenario, search, path, strict=False)  # a fix may have removed the path
 
 
@@ -167,7 +170,11 @@ class _PathReplayer:
         self.calls: dict[int, OperationRecord] = {}
         self.causes: dict[NodeId, int] = {}  # node, or "" for the partition → event of its fault
         run.cluster.observers.append(self._observed)
+        # As in a simulation, the clients come after the checks, whose states leave them out.
+        nodes, clients = run.cluster.nodes, clients_of(space.model, run.scenario)
+        removed = {name: nodes.pop(name) for name in clients}
         run.attached = attach(run.cluster, run.scenario)
+        nodes.update(removed)
 
     def _observed(self, now: int, node: NodeId, seen: object) -> None:
         cause = self.cluster.nodes[node].step_cause
@@ -269,6 +276,7 @@ class _PathReplayer:
                 record = self.calls[effect.id]
                 if record.outcome is None:
                     record.outcome, record.completed_us = effect.outcome, at_us
+                    self.cluster.notify_change(step.node, "history")
 
     def _source(self, envelope: Envelope) -> tuple[int, int]:
         """Return the send event to record as the origin of a message that is being delivered.
