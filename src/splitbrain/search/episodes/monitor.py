@@ -7,6 +7,7 @@ from dataclasses import dataclass, fields, replace
 from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
 from splitbrain.protocols.contract import field_of
+from splitbrain.protocols.step import durable_state, recovered
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.user_defined.caller_checks import CALLERS
 from splitbrain.scenarios.model import CheckSpec
@@ -19,6 +20,7 @@ from splitbrain.sim.check.invariants import ClusterState
 from splitbrain.sim.check.messages_in_flight import may_read_messages
 from splitbrain.sim.check.predicates import evaluate_predicate
 from splitbrain.sim.check.result import Violated
+from splitbrain.sim.check.step_invariants import NodeStep, StepInvariant
 from splitbrain.sim.explore.history_variables import Entries
 from splitbrain.sim.explore.log_invariants import LOG_ROLES
 from splitbrain.sim.explore.model import Model
@@ -43,7 +45,7 @@ class Violation(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Host:
-    """What a `ClusterState` reads of a node. A restart takes no time, so every node is up."""
+    """What a `ClusterState` reads of a node. It is down only while its crash is checked."""
 
     id: NodeId
     process: Any
@@ -67,6 +69,14 @@ class _Watch(NamedTuple):
     view: _View
 
 
+class _StepWatch(NamedTuple):
+    """The invariant of one check over steps."""
+
+    check: CheckSpec
+    invariant: StepInvariant
+    view: _View
+
+
 class _Record(NamedTuple):
     """A property of a whole history, and the histories that have passed it."""
 
@@ -84,6 +94,8 @@ class Monitor:
 
     Attributes:
         callers_check: The check that a caller's failed ``assert`` violates, if it is listed.
+        reads_messages: Whether even a step that changes no server must be checked. That is so for
+            an invariant of the messages, and for one of steps.
     """
 
     def __init__(
@@ -94,6 +106,7 @@ class Monitor:
         list_messages: Callable[[], Iterable[Any]],
     ) -> None:
         self._watches: list[_Watch] = []
+        self._step_watches: list[_StepWatch] = []
         self._records: list[_Record] = []
         nodes = cast("tuple[Node, ...]", tuple(hosts))
         blank = _blank_model(stage, {host.id: host.process for host in hosts})
@@ -102,34 +115,80 @@ class Monitor:
             # The rules about one server are no guarantees, and a class may be exempt from them.
             properties = [one for one in model.properties if one.kind == "always"]
             self._records += (_Record(check, one, set()) for one in properties if one.memory)
+            view = _View(nodes, operations, stage.scenario.kinds.named, list_messages)
+            for one in model.properties:
+                if one.sees_node_steps:
+                    self._step_watches.append(_StepWatch(check, StepInvariant(one.predicate), view))
             if invariants := tuple(one for one in properties if not one.memory):
-                view = _View(nodes, operations, stage.scenario.kinds.named, list_messages)
                 view.history = model.history
                 self._watches.append(_Watch(check, model, invariants, view))
         self._entries: list[Entries] = [()] * len(self._records)
         self.callers_check = next((one for one in stage.checks if one.id == CALLERS), None)
         self.reads_state = any(check.id not in _CHECKS_OF_EFFECTS for check in stage.checks)
-        own = (
-            one for watch in self._watches if watch.check.id == "always" for one in watch.invariants
-        )
-        self.reads_messages = any(may_read_messages(one.predicate) for one in own)
+        self._own_watches = [watch for watch in self._watches if watch.check.id == "always"]
+        own = (one.predicate for watch in self._own_watches for one in watch.invariants)
+        self.reads_messages = bool(self._step_watches) or any(map(may_read_messages, own))
 
     @property
     def is_idle(self) -> bool:
         """Whether no check could be translated."""
-        return not (self._watches or self._records or self.callers_check)
+        return not (self._watches or self._step_watches or self._records or self.callers_check)
 
     def save(self) -> Any:
         """Return all that the checks remember."""
         views = [(one.view.history, copy_containers(one.view.memory)) for one in self._watches]
-        return tuple(self._entries), views
+        steps = [(w.invariant.latest, copy_containers(w.view.memory)) for w in self._step_watches]
+        return tuple(self._entries), views, steps
 
     def load(self, saved: Any) -> None:
         """Return to a result of `save`."""
-        entries, views = saved
+        entries, views, steps = saved
         self._entries = list(entries)
         for watch, (history, memory) in zip(self._watches, views, strict=True):
             watch.view.history, watch.view.memory = history, copy_containers(memory)
+        for of_steps, (latest, memory) in zip(self._step_watches, steps, strict=True):
+            of_steps.invariant.latest, of_steps.view.memory = latest, copy_containers(memory)
+
+    def check_boot(self) -> None:
+        """Show the user's invariants the first state, in which all nodes have booted."""
+        for _, invariant, view in self._step_watches:
+            invariant.skip_to(view)
+        self._check_own_invariants()
+
+    def check_crash(self, node: NodeId) -> None:
+        """Show the user's invariants a node that is down, as the simulator does in a restart."""
+        views = [watch.view for watch in (*self._own_watches, *self._step_watches)]
+        if not views:
+            return
+        hosts: Any = views[0]._nodes
+        process = hosts[node].process
+        down = replace(hosts[node], process=recovered(process, durable_state(process)), up=False)
+        for view in views:
+            view._nodes = {**hosts, node: down}
+        try:
+            self._check_own_invariants()
+            self._check_step_invariants(NodeStep("crash", node))
+        finally:
+            for view in views:
+                view._nodes = hosts
+
+    def _check_own_invariants(self) -> None:
+        for check, _, invariants, view in self._own_watches:
+            try:
+                has_failed = any(_fails(one, view) for one in invariants)
+            except Exception as error:
+                raise Violation(check) from error
+            if has_failed:
+                raise Violation(check)
+
+    def _check_step_invariants(self, step: NodeStep) -> None:
+        for check, invariant, view in self._step_watches:
+            try:
+                complaint = invariant.evaluate(view, step, _ignore_warning)
+            except Exception as error:
+                raise Violation(check) from error
+            if complaint is not None:
+                raise Violation(check)
 
     def check_step(self, step: Step) -> None:
         """Add a step to the histories, and evaluate the invariants."""
@@ -150,6 +209,8 @@ class Monitor:
                 raise Violation(check) from error
             if has_failed:
                 raise Violation(check)
+        if self._step_watches and step.after is not None:  # which it is for a client
+            self._check_step_invariants(NodeStep.of_event(step.node, step.event))
 
     def check_histories(self) -> None:
         """Evaluate the properties of the histories so far."""
@@ -173,8 +234,11 @@ def _changes_log(step: Step) -> bool:
 
 
 def _fails(invariant: Property, view: _View) -> bool:
-    # The seed's ordinary run has given any warning about the predicate.
-    return evaluate_predicate(invariant.predicate, view, warn=lambda text: None) is not None
+    return evaluate_predicate(invariant.predicate, view, warn=_ignore_warning) is not None
+
+
+def _ignore_warning(text: str) -> None:
+    """Drop a warning about a predicate, which the seed's ordinary run has given already."""
 
 
 def _blank_model(stage: Stage, processes: Mapping[NodeId, Any]) -> Model:
