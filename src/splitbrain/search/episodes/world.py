@@ -183,6 +183,7 @@ class World(Context):
             self._run_handler(slot, Start())
         servers = range(len(self.servers))
         self._earlier = [self.processes.copy_in_state(slot, self.states[slot]) for slot in servers]
+        self.monitor.check_boot()
         self._run_until(MOVE_US)
 
     def save(self) -> Saved:
@@ -303,6 +304,7 @@ class World(Context):
             if record.node == node and record.outcome is None:
                 self.operations[index] = replace(record, crashed=True)
                 self._tell_caller(index, info(f"{node} crashed"))
+        self.monitor.check_crash(node)
         self._step(slot, Start())
 
     def _invoke(self, move: Invocation) -> None:
