@@ -141,7 +141,8 @@ def _in_python(node: ast.AST) -> Iterator[str]:
     match node:
         case ast.FunctionDef(name=name, args=arguments, decorator_list=decorators):
             is_invariant = {"invariant", "step_invariant"} & set(map(_last_name, decorators))
-            if is_invariant or [one.arg for one in arguments.args] == ["state"]:
+            names = [one.arg for one in arguments.args]
+            if is_invariant or names in (["state"], ["before", "after", "step"]):
                 yield name
         case ast.Dict(keys=keys, values=values):
             for key, value in zip(keys, values, strict=True):

@@ -552,6 +552,33 @@ def test_custom_model_rejects_a_read_below_the_maximum(buggy, folder):
     assert result.verdict.verdict == ("violated" if buggy else "ok")
 
 
+@covers("docs/checkers.md", "epoch_grows")
+def test_step_property_finds_an_epoch_that_a_crash_resets(buggy, folder):
+    shown = import_definitions(block_with("docs/checkers.md", "def epoch_grows"), folder)
+    scenario = {
+        "protocol": VolatileEpoch if buggy else DurableEpoch,
+        "nodes": 1,
+        "link": {"latency": "1ms"},
+        "duration": "1s",
+        "faults": [{"at": "100ms", "crash": "n1", "for": "100ms"}],
+        "checks": [{"always": {"that": shown.epoch_grows}}],
+    }
+    assert_fails_only_if(buggy, "epoch_grows", scenario)
+
+
+@sb.process
+class DurableEpoch:
+    epoch: int = sb.durable(0)
+
+    def on_start(self, ctx):
+        self.epoch += 1
+
+
+@sb.process
+class VolatileEpoch(DurableEpoch):
+    epoch: int = sb.volatile(0)
+
+
 # Properties that are shown with a protocol and a scenario
 
 
