@@ -149,6 +149,7 @@ class _ReplayContext(InstrumentedContext):
         if isinstance(step.event, Start):
             node.cluster.boots.append((node.cluster.now, node.id))
         self.run(step.event, self._resolve_step_cause(step), step.index)
+        node.ensure_disk().stored.update(durable_state(node.process))  # invariants may read it
         if node.watch is not None:
             node.watch(node)
         for index, effect in enumerate(self._taken):

@@ -58,3 +58,14 @@ def test_hypothesis_finds_the_violation_of_a_step_property():
 
     search = settings(derandomize=True, database=None, phases=["generate"])
     assert is_violated(find(scenarios(classes.ResettingDispenser), is_violated, settings=search))
+
+
+def nobody_is_down_after_a_call(state):
+    return all(state[node] is not None or not state.all[node].taken for node in state.nodes)
+
+
+def test_a_replayed_crash_keeps_the_durable_fields():
+    result = sb.explore(
+        classes.Dispenser, nodes=1, crashes=1, invariants=[nobody_is_down_after_a_call]
+    )
+    assert [name for name, _ in result.run.checks] == ["nobody_is_down_after_a_call"]
