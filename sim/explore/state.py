@@ -131,6 +131,11 @@ class State:
     @property
     def operations(self) -> list[Call]:
         """The calls so far, as in a simulated run, but without their times."""
+        if not any(self._space.model.operations.values()):  # it would pass for lack of calls
+            raise NotInModel(
+                "an invariant reads state.operations, but the model has no client operations; "
+                "explore a scenario with a workload or traffic"
+            )
         if not self._space.model.tracks_calls:
             raise UntrackedCalls
         return list(self._read_environment().calls)

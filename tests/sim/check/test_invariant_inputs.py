@@ -298,7 +298,7 @@ def all_succeeded(state):
 
 def test_invariant_over_an_empty_history_is_inconclusive():
     assert run(all_succeeded).verdict.verdict == "unknown"
-    with pytest.raises(sb.ProtocolError, match="model checker does not have"):
+    with pytest.raises(sb.ProtocolError, match="the model has no client operations"):
         sb.explore(Usurper, nodes=2, invariants=[all_succeeded])
 
 
