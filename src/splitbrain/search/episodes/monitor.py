@@ -157,7 +157,7 @@ class Monitor:
 
     def check_crash(self, node: NodeId) -> None:
         """Show the user's invariants a node that is down, as the simulator does in a restart."""
-        views = [watch.view for watch in (*self._own_watches, *self._step_watches)]
+        views = [one.view for one in self._own_watches] + [one.view for one in self._step_watches]
         if not views:
             return
         hosts: Any = views[0]._nodes
