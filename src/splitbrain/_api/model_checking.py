@@ -43,7 +43,7 @@ from splitbrain.search.model_checking.models import (
     load_to_explore,
 )
 from splitbrain.search.model_checking.replay import Search, located_in, replay_path
-from splitbrain.search.model_checking.scripts import confirmed_run, needs_forbidden_timer
+from splitbrain.search.model_checking.scripts import confirmed_run, timing_along
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.result import Obligation, Result, Violated
 from splitbrain.sim.explore import explorer
@@ -57,10 +57,10 @@ from splitbrain.sim.explore.state import State
 Invariant = str | Callable[[State], object] | Property
 """A predicate on global states, its ``module:function`` reference, or a named property."""
 
-_FORBIDDEN_TIMER = (
-    "but only after a timer that may have fired early, and the class relies on timing. Use "
-    "`splitbrain fuzz`, which keeps time, or `--timeouts 0`. To allow early timers, declare "
-    "@sb.assumes(early_timers=True), or set assumptions.early_timers"
+_EARLY_TIMER = (
+    "but only after a timer that may have fired early. If safety needs no timing, declare "
+    "@sb.assumes(early_timers=True), or set assumptions.early_timers. For a lease, use `splitbrain "
+    "fuzz`, which keeps time"
 )
 _PROTOCOL_OVERRIDES = frozenset({"nodes", "mistake"})  # the others need a scenario
 
@@ -363,15 +363,30 @@ class ModelChecker:
             found = replace(found, omitted=(*found.omitted, *_unused_member_of(self.origin[0])))
         if self.origin is None:
             return ExploreResult(found, tuple(self.left_out))
-        found = _within_assumptions(found, self.origin[0])
-        return ExploreResult(found, tuple(self.left_out), self._counterexample_run(found))
+        results = dict(found.results)
+        runs: list[RunResult] = []
+        for name, path in found.paths.items():
+            if not isinstance(violation := results[name], Violated):
+                continue
+            timing = timing_along(self.origin[0], path)
+            if runs and timing == "irrelevant":
+                continue
+            run = self._counterexample_run(found, name)
+            # No script can test a further invariant or a deadline, so only a declaration excuses.
+            is_safety = not (violation.obligation and violation.obligation.liveness)
+            is_doubtful = timing == "undeclared" and is_safety and name not in self.added_properties
+            if run.on != "simulator" and (timing == "needed" or is_doubtful):
+                obligation = violation.obligation or Obligation(name, "states")
+                results[name] = Evidence().undecided(obligation, f"{violation.why}, {_EARLY_TIMER}")
+            else:
+                runs.append(run)
+        found = replace(found, results=results)
+        return ExploreResult(found, tuple(self.left_out), runs[0] if runs else None)
 
-    def _counterexample_run(self, found: Exploration) -> RunResult | None:
-        """Return the first counterexample as a script's run, or failing that, as a replay."""
-        violated = [name for name in found.paths if found.results[name].verdict == "violated"]
-        if not violated or self.origin is None:
-            return None
-        (scenario, search), name = self.origin, violated[0]
+    def _counterexample_run(self, found: Exploration, name: str) -> RunResult:
+        """Return a property's counterexample as a script's run, or failing that, as a replay."""
+        assert self.origin is not None
+        scenario, search = self.origin
         path = found.paths[name]
         replayed = replay_path(scenario, search.within(found.bounds.get("timeouts")), path)
         # The scenario's checks know nothing of the further invariants.
@@ -382,17 +397,6 @@ class ModelChecker:
         repeats = self.model.network == "set"
         confirmed = confirmed_run(scenario, path, checks, repeats_messages=repeats)
         return replayed if confirmed is None else confirmed
-
-
-def _within_assumptions(found: Exploration, scenario: Scenario) -> Exploration:
-    """Make the violations inconclusive that have fired a timer on whose delay the class relies."""
-    results = dict(found.results)
-    for name, path in found.paths.items():
-        result = results[name]
-        if isinstance(result, Violated) and needs_forbidden_timer(scenario, path):
-            obligation = result.obligation or Obligation(name, "states")
-            results[name] = Evidence().undecided(obligation, f"{result.why}, {_FORBIDDEN_TIMER}")
-    return replace(found, results=results)
 
 
 def _outside_inputs_of(scenario: Scenario) -> dict[str, str]:

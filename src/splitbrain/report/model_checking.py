@@ -14,7 +14,7 @@ from splitbrain.report.many_runs import labelled_lines
 from splitbrain.report.run_summary import VERDICT_LABELS
 from splitbrain.report.table import coloured, columns
 from splitbrain.scenarios.model import SCRIPT
-from splitbrain.scenarios.reading.moves import parse_script
+from splitbrain.scenarios.reading.moves import MOVE_US, parse_script
 from splitbrain.sim.check.result import without_title
 
 if TYPE_CHECKING:
@@ -103,7 +103,7 @@ def _coverage(found: Exploration) -> str:
 
 def _last_step_us(run: RunResult, path: Path) -> int:
     if script := run.scenario.written.get(SCRIPT):
-        return parse_script(script).moves[-1].at_us
+        return parse_script(script).end_us - 2 * MOVE_US
     return len(path.steps) * MS
 
 

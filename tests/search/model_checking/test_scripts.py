@@ -54,9 +54,15 @@ def test_counterexample_without_a_script_is_only_replayed(tmp_path):
 @pytest.mark.filterwarnings("ignore:.*clock")
 @pytest.mark.parametrize(
     ("name", "verdict"),
-    [("TimedLease", "unknown"), ("LeaseWithClock", "unknown"), ("BoldLease", "violated")],
+    [
+        ("Lease", "unknown"),
+        ("TimedLease", "unknown"),
+        ("LeaseWithClock", "unknown"),
+        ("BoldLease", "violated"),
+        ("NeverReleases", "violated"),
+    ],
 )
-def test_early_timer_convicts_only_a_class_that_allows_it(name, verdict):
+def test_timeout_convicts_only_if_it_may_be_early_or_is_on_time(name, verdict):
     result = sb.explore(f"{OWN}:{name}", nodes=2, timeouts=1)
     assert result.verdict == verdict
     assert ("may have fired early" in result.verdict.why) == (verdict == "unknown")

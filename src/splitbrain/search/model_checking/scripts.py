@@ -9,46 +9,56 @@ from __future__ import annotations
 
 import warnings
 from collections.abc import Collection, Iterator, Sequence
+from contextlib import closing, suppress
 from typing import Any
 
+from splitbrain._runtime.error_attribution import RunError
 from splitbrain.protocols.canonical import to_json_data
 from splitbrain.protocols.step import Fire, Invoke
 from splitbrain.scenarios.checks.check_names import CheckName
 from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.model import SCRIPT, Scenario, split_entry
 from splitbrain.scenarios.reading.errors import ScenarioError
+from splitbrain.scenarios.reading.fault_model import fault_model
 from splitbrain.scenarios.reading.moves import (
     CLIENTS,
+    MOVE_US,
     OWN,
     invocation_of,
     joined_lines,
     parse_script,
 )
-from splitbrain.scenarios.runner import run_scenario
+from splitbrain.scenarios.runner import begin, run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.search.episodes.script import system_of, untimed_check, untimed_traffic
-from splitbrain.search.episodes.stage import timing_of
+from splitbrain.search.episodes.stage import Timing, timing_of
 from splitbrain.sim.check.result import Violated
 from splitbrain.sim.explore.result import Path
 from splitbrain.sim.explore.steps import Step
+from splitbrain.sim.faults import faults
+from splitbrain.sim.faults.selection import selects
+from splitbrain.sim.units import format_duration
 
 Raw = dict[str, Any]
 
-_SEEDS_FOR_CHOICES = 32  # a script cannot say what `ctx.choose` returns, so we look for a seed
+# A script cannot say what `ctx.choose` returns or how long a timer takes, so we look for a seed.
+_MAX_SEEDS = 32
 
 
-def needs_forbidden_timer(scenario: Scenario, path: Path) -> bool:
-    """Return whether a path fires a server's timer, although safety may rest on its delay."""
+def timing_along(scenario: Scenario, path: Path) -> Timing:
+    """Return whether it matters to the classes that a path's timers may have fired early."""
     fires = (one.step for one in path.steps if one.step.kind == "timeout")
     has_timeout = any(step.node in scenario.nodes for step in fires)
     is_allowed = scenario.assumptions.get("early_timers") is True
-    return has_timeout and not is_allowed and timing_of(scenario) == "needed"
+    return timing_of(scenario) if has_timeout and not is_allowed else "irrelevant"
 
 
 def confirmed_run(
     scenario: Scenario, path: Path, checks: Collection[str], *, repeats_messages: bool
 ) -> RunResult | None:
     """Return a simulated run that plays a path and violates one of ``checks``, if there is one.
+
+    Unless the classes tolerate early timers, the script waits for each timer until it is due.
 
     Args:
         scenario: The scenario that was explored.
@@ -60,13 +70,19 @@ def confirmed_run(
     nodes = {*scenario.nodes, *(scenario.traffic.names if scenario.traffic else ()), ""}
     if path.loop is not None or any(step.lost or step.node not in nodes for step in steps):
         return None
-    lines = [*_lines(scenario, steps, repeats_messages)]
+    is_on_time = timing_along(scenario, path) != "irrelevant"
+    if is_on_time and not fault_model(scenario).is_asynchronous:
+        return None  # a message that is held back during a wait would be too late
+    moves = [*_lines(scenario, steps, repeats_messages)]
     trial = _Trial(scenario, checks, _holds(scenario, steps))
     has_choices = any(step.choices for step in steps)
-    seeds = range(1, _SEEDS_FOR_CHOICES + 1) if has_choices else [1]
+    seeds = range(1, _MAX_SEEDS + 1) if has_choices or is_on_time else [1]
     with warnings.catch_warnings(action="ignore"):  # the search has issued those about the class
-        seed = next((seed for seed in seeds if lines and trial.fails(lines, seed)), None)
-        if seed is None:
+        for seed in seeds if moves else ():
+            lines = trial.on_time(moves, seed) if is_on_time else moves
+            if trial.fails(lines, seed):
+                break
+        else:
             return None
         # Fields select exactly, but most moves mean the oldest message anyway.
         for index, line in enumerate(lines):
@@ -81,7 +97,7 @@ class _Trial:
     """Runs scripts on the explored system, with only the checks that should fail."""
 
     def __init__(self, scenario: Scenario, checks: Collection[str], holds: list[str]) -> None:
-        self._source, self._checks = scenario.source, checks
+        self._source, self._servers, self._checks = scenario.source, scenario.nodes, checks
         self._settings = {"optional": True, **({"hold": holds} if holds else {})}
         ids = {CheckName.parse(name).id for name in checks}
         entries = (one for one in scenario.raw.get("checks", ()) if split_entry(one)[0] in ids)
@@ -89,18 +105,45 @@ class _Trial:
         if scenario.traffic is not None and (traffic := untimed_traffic(scenario, has_load=False)):
             self._raw["traffic"] = traffic
 
+    def on_time(self, lines: list[Raw], seed: int) -> list[Raw]:
+        """Return the moves with a wait in place of each that fires a server's timer."""
+        punctual: list[Raw] = []
+        for line in lines:
+            if line.get("fire") not in self._servers:
+                punctual.append(line)
+            elif wait_us := self._time_until_due_us(punctual, line, seed):
+                punctual.append({"wait": format_duration(wait_us)})
+        return punctual
+
+    def _time_until_due_us(self, earlier: list[Raw], fire: Raw, seed: int) -> int:
+        """Return how long to wait for a timer after some moves, or 0 if it is not pending."""
+        if (scenario := self._load([*earlier, fire], seed)) is None:
+            return 0
+        fault = scenario.faults.faults[-1]
+        assert isinstance(fault, faults.Fire)
+        with suppress(RunError), closing(begin(scenario, seed, recorder=None).cluster) as cluster:
+            cluster.run_until(fault.at_us - 1)
+            for timer in cluster.nodes[fire["fire"]].timers_by_deadline():
+                if selects(fault, timer.value):
+                    return timer.due - fault.at_us + MOVE_US
+        return 0
+
+    def _load(self, lines: list[Raw], seed: int) -> Scenario | None:
+        script = {**self._settings, "moves": joined_lines(lines)}
+        try:
+            return from_value({**self._raw, "seeds": [seed], SCRIPT: script}, self._source)
+        except ScenarioError:  # such as for an argument that a file cannot express
+            return None
+
     def fails(self, lines: list[Raw], seed: int) -> bool:
         return self.run(lines, seed) is not None
 
     def run(self, lines: list[Raw], seed: int, *, trace: bool = False) -> RunResult | None:
         """Return the run of some moves, if it fails before they have ended."""
-        script = {**self._settings, "moves": joined_lines(lines)}
-        try:
-            scenario = from_value({**self._raw, "seeds": [seed], SCRIPT: script}, self._source)
-        except ScenarioError:  # such as for an argument that a file cannot express
+        if (scenario := self._load(lines, seed)) is None:
             return None
         run = run_scenario(scenario, seed, trace=trace, raises=False)
-        end_us = parse_script(script).end_us
+        end_us = parse_script(scenario.written[SCRIPT]).end_us
         results = (result for name, result in run.checks if name in self._checks)
         violations = (result for result in results if isinstance(result, Violated))
         has_failed = any(one.counterexample.time_us < end_us for one in violations)
