@@ -140,7 +140,8 @@ class FaultContext:
         if self.kinds is None or (trigger.event != "observes" and self._any_message_type):
             return
         classes = self.kinds.classes
-        known, what = self._known(self.kinds, messages=True)
+        messages, what = self._known(self.kinds, messages=True)
+        known = sorted(messages)
         if trigger.event == "observes":
             if "role" in self.kinds.watched and trigger.type in (BECAME, STEPPED):
                 return

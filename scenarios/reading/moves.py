@@ -111,7 +111,7 @@ def _parse_holds(value: object) -> tuple[str, ...]:
     for name in names:
         if name not in HOLDS:
             raise unknown_name_error(name, HOLDS, "what a script can hold back too")
-    return tuple(names)
+    return tuple(map(str, names))
 
 
 def _parse_lines(
@@ -216,9 +216,9 @@ def split_line(line: Mapping[str, Any]) -> Iterator[Raw]:
 
 def _faults(verb: str, line: Raw, at_us: int) -> Iterator[Raw]:
     at, just_before = {"at": format_duration(at_us)}, {"at": format_duration(at_us - 1)}
-    selector = {key: line[key] for key in ("type", "with", "skip") if key in line}
+    selector: Raw = {key: line[key] for key in ("type", "with", "skip") if key in line}
     ends = {"from": line.get("from", "all"), "to": line.get("to", "all")}
-    message = {"message": ends, "type": line[verb], **selector, "in_flight": True}
+    message: Raw = {"message": ends, "type": line[verb], **selector, "in_flight": True}
     copy = {**message, "does": "duplicate", "by": "1us"}
     if line.get("keep"):
         yield {**just_before, **copy}

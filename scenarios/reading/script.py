@@ -46,7 +46,7 @@ def read_script(written: Raw, read: Callable[[Raw], Scenario]) -> Scenario:
         try:
             return read({**data, "faults": entries})
         except FieldError as error:
-            moves = {
+            moves: dict[str, Sequence[Move | None]] = {
                 "faults": [*[None] * len(holds), *(move for move, _ in faults)],
                 "workload": [move for move, _ in calls],
             }

@@ -112,7 +112,8 @@ def plain_misses(run: RunResult) -> Collection[object]:
     """Return the names of the checks that the bundled class itself has plainly missed."""
     if run.conclusion is None or _is_changed(run.scenario):
         return ()
-    return run.conclusion.outcomes.get("control", NOT_OWED).details
+    outcome: Outcome = run.conclusion.outcomes.get(BundledControl.name, NOT_OWED)
+    return outcome.details
 
 
 def _doubt(
