@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import ExitStack, chdir, contextmanager
+from contextlib import ExitStack, chdir, contextmanager, suppress
 from dataclasses import dataclass, field
 from itertools import chain
 from pathlib import Path
@@ -16,21 +16,24 @@ from splitbrain._api.failing_runs import RunInputs, guarded_imports
 from splitbrain._api.loading import load_with
 from splitbrain._runtime.import_path import modules_beside
 from splitbrain._version import __version__
+from splitbrain.scenarios.loader import is_search
 from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.process.command_executables import warn_of_changed_executables
 from splitbrain.scenarios.process.command_scenarios import with_relocated_directories
 from splitbrain.scenarios.reading.errors import ScenarioError
+from splitbrain.scenarios.reading.overrides import parse_assignment
+from splitbrain.scenarios.runs.fitting_record import follows_pilot
 from splitbrain.search.campaign.episode_seeds import scripts_of
 from splitbrain.search.campaign.failure_files import (
     read_failures,
     scenario_of_seed,
-    seeds_by_kind,
     with_fix,
 )
 from splitbrain.search.campaign.stored_failures import (
     StoredCampaign,
     read_campaign,
 )
+from splitbrain.search.shrinking.original_search import OriginalSearch
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,6 +42,7 @@ class CampaignFailures:
 
     ``needs`` has the drawn options that a stored campaign found each kind to need, and ``stored``
     the scenarios that it kept, by seed. ``version`` is that of the splitbrain that ran it.
+    ``search`` is what a regression test repeats of it.
     """
 
     scenario: Scenario
@@ -46,6 +50,7 @@ class CampaignFailures:
     needs: Mapping[str, Any] = field(default_factory=dict)
     stored: Mapping[int, Mapping[str, Any]] = field(default_factory=dict)
     version: str = __version__
+    search: OriginalSearch | None = None
 
     def inputs(self, seed: int) -> RunInputs:
         """Return what repeats a failing seed. Unless it is ``stored``, it is drawn again."""
@@ -91,7 +96,8 @@ def campaign_failures(
             raise NoFailureError(f"the campaign found no failure: {campaign.verdict.why}")
         scenario = load_with(campaign.scenario, overrides)
         scripts = with_fix(scripts_of(campaign.rows), campaign.scenario.raw, scenario.raw)
-        yield CampaignFailures(scenario, seeds_by_kind(campaign.rows), stored=scripts)
+        search = OriginalSearch.of_rows(scenario, campaign.rows)
+        yield CampaignFailures(scenario, search.failing, stored=scripts, search=search)
         return
     stored, folder = read_campaign(Path(campaign)), Path(campaign).absolute()
     if not stored.failures:
@@ -116,7 +122,23 @@ def campaign_failures(
             for kind, of_kind in stored.failures.items()
         }
         needs = {} if overrides else stored.needs
-        yield CampaignFailures(scenario, seeds, needs, files, str(stored.identity.get("version")))
+        searched = _with_origin(scenario, stored, overrides)
+        search = OriginalSearch(searched, seeds, stored.seeds, stored.steps)
+        version = str(stored.identity.get("version"))
+        yield CampaignFailures(scenario, seeds, needs, files, version, search)
+
+
+def _with_origin(
+    scenario: Scenario, stored: StoredCampaign, overrides: Mapping[str, Any]
+) -> Scenario:
+    """Load a bundled search again by its name, if that still gives the campaign's ``scenario``."""
+    with suppress(ScenarioError):
+        if is_search(stored.scenario_file) and not follows_pilot(scenario.raw):
+            changes = dict(map(parse_assignment, stored.assignments))
+            named = load_with(stored.scenario_file, {**changes, **overrides})
+            if named.raw == scenario.raw:
+                return named
+    return scenario
 
 
 def _load(stored: StoredCampaign, overrides: Mapping[str, Any]) -> Scenario:

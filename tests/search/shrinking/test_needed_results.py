@@ -28,8 +28,12 @@ def test_source(campaign):
 def run_generated_test(source: str, parameters: str, folder: Path) -> None:
     """Run the test against a changed desk. The parameters stand for an edit of its code."""
     file = folder / "generated.py"
-    file.write_text(source.replace("\nprotocol:", f"\nparameters: {parameters}\nprotocol:"))
-    runpy.run_path(str(file))["test_minimal"]()
+    for line in ('\nSCENARIO = """\\\n', '\nSEARCH = """\\\n'):
+        source = source.replace(line, f"{line}parameters: {parameters}\n")
+    file.write_text(source)
+    test = runpy.run_path(str(file))
+    del test["SEARCH_SEEDS"][2:]  # the first two had the bug
+    test["test_minimal"]()
 
 
 @pytest.mark.parametrize(

@@ -59,7 +59,7 @@ A row is one line of ``seeds.jsonl``, with these keys::
 from __future__ import annotations
 
 import traceback
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -93,6 +93,11 @@ def result_fields(run: RunResult) -> Row:
         **({"crash_damage": counts} if damage.crashes else {}),
         "delivered": (run.probe or run.cluster).delivered_count,  # without an extension
     }
+
+
+def count_steps(rows: Iterable[Row]) -> int:
+    """Count the messages that some seeds handled and the steps of their episodes."""
+    return sum(row.get("delivered", 0) + row.get("episodes", {}).get("steps", 0) for row in rows)
 
 
 def flatten_metrics(metrics: Mapping[str, Any], prefix: str = "") -> dict[str, float]:
