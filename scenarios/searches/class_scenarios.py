@@ -6,7 +6,8 @@ Suppose that ``changes.py`` defines ``Announces``, a subclass of the bundled Raf
     splitbrain fuzz fuzz-raft --set protocol=changes:Announces
 
 A process class written from scratch stands for the search of its family, such as ``fuzz-store``,
-or else for the general search, ``fuzz-any``.
+or else for the general search, ``fuzz-any``. So do several classes, as in
+``client=mine:Client server=mine:Server``.
 For anything else, such as an estimator or a state machine, the error shows a command that tests it.
 """
 
@@ -29,6 +30,7 @@ from splitbrain.scenarios.reading.overrides import format_assignment
 from splitbrain.scenarios.reading.yaml import MAX_BYTES, read_yaml
 from splitbrain.scenarios.reading.yaml_events import UnreadableError
 from splitbrain.scenarios.searches.class_fitting import protocols_by_path
+from splitbrain.scenarios.searches.named_kinds import classes_named, names_kinds
 from splitbrain.scenarios.searches.table import FAMILY_SEARCHES, SEARCHES
 from splitbrain.sim.validation import FieldError
 
@@ -62,7 +64,12 @@ class Alternative:
 
 
 def names_class(name: str) -> bool:
-    """Return whether ``name`` is meant as a class: ``module:Class``, or a plugin's protocol."""
+    """Return whether ``name`` is meant as a class: ``module:Class``, or a plugin's protocol.
+
+    So is a class for each kind of node.
+    """
+    if names_kinds(name):
+        return True
     if ":" not in name:
         return PROTOCOLS.path_of(name) is not None
     module, _, attribute = name.partition(":")
@@ -74,6 +81,45 @@ def fuzzing_scenario_of(cls: object) -> tuple[str, str] | None:
     """Return the search for a bundled protocol's class or subclass, and the path of that class."""
     family = under_test(cls).family if isinstance(cls, type) else ""
     return (f"fuzz-{family}", SEARCHES[family].protocol_path) if family in SEARCHES else None
+
+
+def search_of(name: str, changes: Mapping[str, Any]) -> tuple[str, dict[str, Any]]:
+    """Return the search for a name that `names_class`, and the overrides that put its classes in.
+
+    Raises:
+        ScenarioError: If an import fails, or there is no search.
+    """
+    if not names_kinds(name):
+        scenario, path = scenario_of_class(name, changes)
+        return scenario, {path: name}
+    classes = classes_named(name)
+    return _inherited_search(classes) or _search_of_kinds(name, classes, changes)
+
+
+def _inherited_search(classes: Mapping[str, str]) -> tuple[str, dict[str, Any]] | None:
+    """Return the bundled search in which each class replaces its base, under the same kind."""
+    searches = {}
+    for kind, name in classes.items():
+        search = fuzzing_scenario_of(resolve(name).cls)
+        if search is None or search[1] != f"protocol.{kind}":
+            return None
+        searches[SEARCHES[search[0].removeprefix("fuzz-")].scenario] = search[0]
+    if len(searches) > 1:
+        return None
+    (scenario,) = searches.values()
+    return scenario, {f"protocol.{kind}": name for kind, name in classes.items()}
+
+
+def _search_of_kinds(
+    name: str, classes: Mapping[str, str], changes: Mapping[str, Any]
+) -> tuple[str, dict[str, Any]]:
+    from splitbrain.scenarios.searches.family_choice import choose_family
+
+    try:
+        family = choose_family({**changes, "protocol": classes})
+    except FieldError as error:
+        raise ScenarioError(Problem.of(one, name) for one in error.errors) from None
+    return FAMILY_SEARCHES[family].scenario, {"protocol": classes}
 
 
 def scenario_of_class(name: str, changes: Mapping[str, Any] = {}) -> tuple[str, str]:
@@ -102,16 +148,6 @@ def is_from_scratch(target: object) -> bool:
     """Return whether an object is a process class that inherits no search."""
     is_process = isinstance(target, type) and hasattr(target, "__splitbrain__")
     return is_process and fuzzing_scenario_of(target) is None
-
-
-def search_of_kinds(classes: Mapping[str, str]) -> str:
-    """Return the search for several kinds of node, or the general one if no family is certain."""
-    from splitbrain.scenarios.searches.family_choice import choose_family
-
-    try:
-        return FAMILY_SEARCHES[choose_family({"protocol": classes})].scenario
-    except FieldError, ScenarioError:  # that search will report the problem
-        return "fuzz-any"
 
 
 def _search_of_family(name: str, changes: Mapping[str, Any]) -> str:

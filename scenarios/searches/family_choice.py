@@ -17,6 +17,7 @@ from splitbrain.scenarios.reading.overrides import format_assignment
 from splitbrain.scenarios.runs.family_notes import Family
 from splitbrain.scenarios.searches import general
 from splitbrain.scenarios.searches.families import infer_families
+from splitbrain.scenarios.searches.named_kinds import format_kinds
 from splitbrain.scenarios.searches.table import FAMILY_SEARCHES
 from splitbrain.sim.validation import FieldError, Path, format_flow
 
@@ -74,10 +75,10 @@ def _what_is_missing(name: str, changes: Mapping[str, Any]) -> str:
         return hint
     settings = (format_assignment(f"parameters.{one}", "VALUE") for one in missing)
     command = shell.join(["splitbrain", "fuzz", name, *shell.set_options(settings)])
-    kinds = format_flow({"KIND": name, missing[0]: "MODULE:CLASS"})
+    kinds = format_kinds({"KIND": name, missing[0]: "MODULE:CLASS"})
     return (
-        f"it needs {join_with_and(missing)}. If that is another kind of node, name a "
-        f"fuzzing scenario, such as fuzz-any or fuzz-store, with --set 'protocol={kinds}'. "
+        f"it needs {join_with_and(missing)}. If that is another kind of node, name each "
+        f"kind: splitbrain fuzz {kinds}. "
         f"Otherwise give it a default, or replace each VALUE:\n  {command}"
     )
 
@@ -93,12 +94,11 @@ def _command_with_kinds(name: str) -> str:
     if len(protocols) < 2:
         return ""
     try:
-        family = next(iter(infer_families({"protocol": protocols}).calls), Family.ANY)
+        infer_families({"protocol": protocols})
     except FieldError:
         return ""
-    return (
-        f"this protocol has several kinds of node, so name each:\n  {_command(family, protocols)}"
-    )
+    command = f"splitbrain fuzz {format_kinds(protocols)}"
+    return f"this protocol has several kinds of node, so name each:\n  {command}"
 
 
 def _kinds_in_module(name: str) -> dict[str, str]:

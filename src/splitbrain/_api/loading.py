@@ -29,8 +29,9 @@ from splitbrain.scenarios.searches.class_scenarios import (
     fuzzing_scenario_of,
     is_from_scratch,
     scenario_of_class,
-    search_of_kinds,
+    search_of,
 )
+from splitbrain.scenarios.searches.named_kinds import format_kinds
 from splitbrain.sim.programs.command.keys import remembering_trust
 from splitbrain.sim.validation import FieldError
 
@@ -45,7 +46,8 @@ def load(scenario: str | Path | Mapping[str, Any] | Scenario | type, /, **change
     A process class, or its ``module:Class``, stands for its fuzzing scenario: for a subclass of the
     bundled Raft, ``sb.load(MyRaft)`` is ``sb.load("fuzz-raft", protocol=MyRaft)``. A class written
     from scratch gets the scenario for a store, a failure detector, gossip or atomic commit, or else
-    ``fuzz-any``.
+    ``fuzz-any``. So does a dict with only a class for each kind of node, such as
+    ``{"client": Client, "server": Server}``.
 
     A dict has the keys of a scenario file. Where a file says ``module:name``, a dict may hold the
     module-level class or function itself.
@@ -63,7 +65,7 @@ def load(scenario: str | Path | Mapping[str, Any] | Scenario | type, /, **change
 
     Args:
         scenario: The name of a bundled scenario, the path of a YAML file, a dict, a `Scenario`,
-            or a process class.
+            a process class, or a dict of those by kind of node.
         **changes: Scenario keys to override. Write ``__`` for each dot of a nested key:
             ``link__loss="5%"`` sets ``link.loss``. ``mistake="votes-twice"`` selects a seeded bug.
 
@@ -131,32 +133,44 @@ def load_with(
 
 def _suggest_search(wanted: Mapping[str, Any], error: ScenarioError) -> None:
     """Raise an error that shows how to search a protocol, if a dict holds only its classes."""
-    protocol = wanted["protocol"] if list(wanted) == ["protocol"] else wanted
+    if list(wanted) != ["protocol"]:
+        return
+    protocol = wanted["protocol"]
     classes = list(protocol.values()) if isinstance(protocol, Mapping) else [protocol]
     if not classes or not all(isinstance(cls, type) for cls in classes):
         return
     if isinstance(protocol, Mapping):
         kinds = ", ".join(f'"{kind}": {cls.__name__}' for kind, cls in protocol.items())
-        arguments = f'"{search_of_kinds(with_references(protocol))}", protocol={{{kinds}}}'
+        arguments = f"{{{kinds}}}"
     else:
         arguments = protocol.__name__
     allowed = "a whole scenario, with the keys protocol, nodes and duration"
     hint = f"to let each seed draw the nodes, calls and faults, write:\n  sb.campaign({arguments})"
     problem = Problem(error.problems[0].file, 0, 0, "", list(wanted), allowed, hint)
-    # The keys that are missing stay listed, unless the dict is no scenario at all.
-    missing = [] if protocol is wanted else error.problems
-    raise ScenarioError([*missing, problem]) from None
+    raise ScenarioError([*error.problems, problem]) from None
+
+
+def with_kinds_named[T](source: T) -> T | str:
+    """Replace a dict that has only a class for each kind of node by its name."""
+    if not isinstance(source, Mapping) or not source or "protocol" in source:
+        return source
+    if not all(isinstance(cls, type) for cls in source.values()):
+        return source
+    if invalid := [kind for kind in source if not (isinstance(kind, str) and kind.isidentifier())]:
+        raise ArgumentError(f'expected a kind of node, such as "server", got {invalid[0]!r}')
+    return format_kinds(with_references(source))
 
 
 def without_class(
     source: ScenarioLike | type, overrides: Mapping[str, Any]
 ) -> tuple[ScenarioLike, Mapping[str, Any]]:
     """Replace a class, or its name, by the scenario and the override that it stands for."""
+    source = with_kinds_named(source)
     if isinstance(source, str):
         if not is_class_name(source):
             return source, overrides
-        scenario, path = scenario_of_class(source, with_references(overrides))
-        return scenario, {path: source, **overrides}
+        scenario, classes = search_of(source, with_references(overrides))
+        return scenario, {**classes, **overrides}
     if not callable(source):
         return source, overrides
     search = fuzzing_scenario_of(source)

@@ -84,8 +84,8 @@ def test_class_of_two_families_is_shown_a_line_for_each():
 def test_one_of_several_kinds_is_shown_the_line_that_names_all(kind):
     with pytest.raises(sb.ScenarioError) as refused:
         sb.load(f"{TEXTBOOK}.two_phase_commit:{kind}")
-    name, change = re.search(r"splitbrain fuzz (\S+) --set '(.+)'", str(refused.value)).groups()
-    assert sb.run(load_scenario(name, [change]), 1, trace=False).passed
+    kinds = re.search("splitbrain fuzz (.+)", str(refused.value))[1]
+    assert sb.run(load_scenario(kinds), 1, trace=False).passed
 
 
 def test_required_parameter_is_asked_for_and_then_used():

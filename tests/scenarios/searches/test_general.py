@@ -1,7 +1,6 @@
 """A class of no family gets the general search."""
 
 import re
-import shlex
 
 import pytest
 from hypothesis import given, settings
@@ -51,8 +50,7 @@ def test_naming_the_search_does_not_pass_a_class_with_nothing_to_check():
 def test_any_of_several_kinds_is_shown_a_command_that_works(name):
     with pytest.raises(sb.ScenarioError) as caught:
         load_scenario(f"{own.__name__}:{name}")
-    _, _, search, _, override = shlex.split(re.search("splitbrain fuzz .*", str(caught.value))[0])
-    scenario = load_scenario(search, [override])
+    scenario = load_scenario(re.search("splitbrain fuzz (.*)", str(caught.value))[1])
     office = own.ForgetsSales if name == "ForgetsSales" else own.BoxOffice
     assert scenario.kinds.classes == (own.Buyer, office)
     assert len(scenario.kinds.named["office"]) == 1

@@ -47,8 +47,7 @@ KINDS = {"manager": ivy.Manager, "cpu": ivy.Cpu}
 @pytest.mark.parametrize(
     ("wanted", "call"),
     [
-        (KINDS, 'sb.campaign("fuzz-any", protocol={"manager": Manager, "cpu": Cpu})'),
-        ({"protocol": KINDS}, 'sb.campaign("fuzz-any", protocol={"manager": Manager, "cpu": Cpu})'),
+        ({"protocol": KINDS}, 'sb.campaign({"manager": Manager, "cpu": Cpu})'),
         ({"protocol": safra.Safra}, "sb.campaign(Safra)"),
     ],
 )
