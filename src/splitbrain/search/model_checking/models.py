@@ -20,6 +20,7 @@ from splitbrain.scenarios.process.profiles import without_defaults
 from splitbrain.scenarios.process.registry import resolve
 from splitbrain.scenarios.reading.fault_model import fault_model
 from splitbrain.scenarios.searches.class_scenarios import is_from_scratch
+from splitbrain.scenarios.searches.named_kinds import classes_named, names_kinds
 from splitbrain.scenarios.traffic.argument_types import field_types, has_payload
 from splitbrain.scenarios.traffic.client_processes import client_process
 from splitbrain.scenarios.traffic.drawn_calls import invoked_in, sample_calls
@@ -157,16 +158,24 @@ def model_of_protocol(
     return model_of_scenario(bare_scenario(path, count, mistake), **budgets)
 
 
-def bare_scenario(path: str, count: int, mistake: str | None = None) -> Scenario:
+def bare_scenario(
+    path: str, count: int | Mapping[str, int], mistake: str | None = None
+) -> Scenario:
     """Build a scenario with ``count`` nodes of a protocol, and no faults.
 
     It has a workload only if a class written from scratch declares properties.
     """
-    has_log = set(FIELDS) <= set(spec_of(resolve(path, mistake).cls).fields)
+    protocol: str | Mapping[str, str]
+    if names_kinds(path):
+        protocol = classes_named(path)
+        classes = [resolve(name).cls for name in protocol.values()]
+    else:
+        protocol, classes = path, [resolve(path, mistake).cls]
+    has_log = any(set(FIELDS) <= set(spec_of(cls).fields) for cls in classes)
     raw: dict[str, Any] = {
         "name": "explored",
         "title": f"{path} alone",
-        "protocol": path,
+        "protocol": protocol,
         "nodes": count,
         "link": {"latency": "1ms"},
         "checks": ["replicated-log"] if has_log else [],
@@ -178,7 +187,7 @@ def bare_scenario(path: str, count: int, mistake: str | None = None) -> Scenario
     scenario = from_value(raw)
     if not declared_in(scenario.right):
         return scenario
-    if is_from_scratch(scenario.right.classes[0]):
+    if all(map(is_from_scratch, scenario.right.classes)):
         raw["workload"] = _racing_calls(scenario.right)
     return from_value(with_declared_checks(raw))
 
