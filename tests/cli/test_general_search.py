@@ -13,13 +13,12 @@ from tests.scenarios.searches import general_protocols as own
 
 pytestmark = pytest.mark.slow
 
-BROKEN = f"protocol={{buyer: {own.__name__}:Buyer, office: {own.__name__}:ForgetsSales}}"
-REPAIRED = BROKEN.replace("ForgetsSales", "BoxOffice")
+BROKEN = (f"buyer={own.__name__}:Buyer", f"office={own.__name__}:ForgetsSales")
+REPAIRED = f"protocol={{buyer: {own.__name__}:Buyer, office: {own.__name__}:BoxOffice}}"
 
 
 def test_failure_is_replayed_shrunk_explained_viewed_kept_and_fixed(splitbrain, folder):
-    options = ("--set", BROKEN, "--workers", 1)
-    found = splitbrain("fuzz", "fuzz-any", *options, "--stop-after", 5, "--out", "campaign")
+    found = splitbrain("fuzz", *BROKEN, "--workers", 1, "--stop-after", 5, "--out", "campaign")
     assert found.exit_code == 1
     summary = json.loads((folder / "campaign/summary.json").read_text())
 

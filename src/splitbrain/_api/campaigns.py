@@ -166,7 +166,8 @@ def campaign(
 
     Args:
         wanted: The scenario, in any form that `load` accepts. A protocol's name or class
-            stands for its fuzzing scenario, such as ``"fuzz-raft"`` or ``"fuzz-store"``.
+            stands for its fuzzing scenario, such as ``"fuzz-raft"`` or ``"fuzz-store"``. So do
+            several kinds of node, as in ``{"client": Client, "server": Server}``.
         seeds: A count N for seeds 1 to N, or the seeds themselves.
         metrics: Metrics to plot, such as ``"qos.phi.t_d"``. Defaults to the main ones.
         workers: The number of processes, or ``"auto"`` for one per CPU. With more than one, a

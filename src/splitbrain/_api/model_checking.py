@@ -12,7 +12,7 @@ from typing import Any, Literal
 from splitbrain._api.argument_validation import TimeLimit, Workers, seconds, worker_count
 from splitbrain._api.errors import ArgumentError
 from splitbrain._api.importable_names import drop_stale_code, reference, remember
-from splitbrain._api.loading import assignments, dotted, load_with
+from splitbrain._api.loading import assignments, dotted, load_with, with_kinds_named
 from splitbrain._api.single_run import check_run_folder, save_run
 from splitbrain._api.verdicts import CheckedResult
 from splitbrain.scenarios.loader import (
@@ -26,6 +26,7 @@ from splitbrain.scenarios.loader import (
 )
 from splitbrain.scenarios.model import AUTO, Scenario
 from splitbrain.scenarios.process.core_protocols import core_protocol, registered_name
+from splitbrain.scenarios.process.node_kinds import parse_kinds
 from splitbrain.scenarios.process.nondeterminism import NondeterminismMonitor
 from splitbrain.scenarios.process.registry import PROTOCOLS
 from splitbrain.scenarios.process.shared_state import SHARED_STATE
@@ -34,6 +35,8 @@ from splitbrain.scenarios.process.wall_clock import WALL_CLOCK
 from splitbrain.scenarios.runner import build, run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.scenarios.runs.unused_members import UNUSED_MEMBER, describe_unused_member
+from splitbrain.scenarios.searches.named_kinds import classes_named, names_kinds
+from splitbrain.scenarios.searches.portable_files import cluster_of
 from splitbrain.search.model_checking import invariant
 from splitbrain.search.model_checking.fault_bounds import FAULT_BOUNDS, with_fault_bounds
 from splitbrain.search.model_checking.models import (
@@ -158,9 +161,10 @@ def explore(
 
     Args:
         system: What to check: a scenario, a protocol or a `Model`. A protocol is a class, a bundled
-            name or ``module:Class``, and runs on three nodes. If a core protocol has nothing to
-            check on its own, its name, such as ``"2pc"``, means its demo. A `Model` has its own
-            bounds, so do not pass the arguments from ``crashes`` to ``clock`` with it.
+            name, ``module:Class``, or a dict with a class for each kind of node. It runs on three
+            nodes, or on those of each kind with which `campaign` begins. If a core protocol has
+            nothing to check on its own, its name, such as ``"2pc"``, means its demo. A `Model` has
+            its own bounds, so do not pass the arguments from ``crashes`` to ``clock`` with it.
         invariants: Functions that must hold in every `State`, or properties such as `eventually`.
             They are checked in addition to the scenario's checks.
         crashes: The maximum number of crashes per execution.
@@ -232,7 +236,7 @@ def explore(
         if out is not None:
             check_run_folder(Path(out))
         search = Search({**options, "seed": seed}, assignments(limits or {}), tuple(ignore))
-        source = reference(system) if isinstance(system, type) else system
+        source = reference(system) if isinstance(system, type) else with_kinds_named(system)
         checker = checker_for(
             source, dotted(changes), search, has_invariants=bool(invariants), symmetry=symmetry
         )
@@ -411,6 +415,8 @@ def is_protocol(name: str) -> bool:
     """Return whether ``name`` refers to a protocol. A scenario of the same name has precedence."""
     if name in PROTOCOLS.names:
         return not any(name in names for names in groups().values())
+    if names_kinds(name):
+        return not Path(name).is_file()
     return ":" in name and not name.endswith((".yaml", ".yml"))
 
 
@@ -445,6 +451,8 @@ def _untimed_scenario(
                 f"overriding {others[0]} needs a scenario, but {source} is a protocol; pass "
                 "a scenario that uses this protocol"
             )
+        if names_kinds(source):
+            nodes = _nodes_of_kinds(source, nodes)
         return bare_scenario(source, 3 if nodes is None else nodes, overrides.get("mistake")), []
     if isinstance(source, str | Path):
         by_kind = read_raw(source).get("nodes")
@@ -463,6 +471,18 @@ def _untimed_scenario(
     if raw.get("draw"):
         removed.append(DRAW_LEFT_OUT)
     return load_with(source, {**overrides, **untimed, "metrics": [], "draw": None}), removed
+
+
+def _nodes_of_kinds(name: str, nodes: Any) -> Any:
+    """Return the given nodes of each kind, or else those of the smallest cluster that is fuzzed."""
+    smallest = cluster_of(parse_kinds(classes_named(name)), 3, is_given=False)["nodes"]
+    if isinstance(nodes, int):
+        counts = ",".join(f"{kind}={count}" for kind, count in smallest.items())
+        raise ArgumentError(
+            f"the protocol has several kinds of node, so a count of {nodes} is ambiguous; give one "
+            f"for each kind, as in --nodes {counts} (in Python, nodes={smallest})"
+        )
+    return smallest if nodes is None else nodes
 
 
 def with_invariants(model: Model, invariants: Sequence[Invariant]) -> Model:

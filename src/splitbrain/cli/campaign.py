@@ -38,6 +38,7 @@ _TRACED_SEEDS = 20  # a run of real servers takes seconds
 @with_examples(
     "splitbrain fuzz 2pc --num-seeds 20",
     "splitbrain fuzz changes:MyRaft --until-failure     # a subclass in changes.py",
+    "splitbrain fuzz client=mine:Client server=mine:Server     # two kinds of node",
     "splitbrain fuzz raft --mistake votes-twice --until-failure",
     "splitbrain fuzz my-scenario.yaml --set nemesis=auto --time 10m",
     "splitbrain fuzz hunt-elections --mistake votes-twice --stop-after 3",
@@ -56,7 +57,7 @@ _TRACED_SEEDS = 20  # a run of real servers takes seconds
         "--verbose",
     ),
 )
-@scenario_argument(metavar="NAME|FILE|module:Class")
+@scenario_argument(metavar="NAME|FILE|[KIND=]module:Class...")
 @seeds_option(
     10_000_000,
     "Seeds to run. A single number is a count: 5 means seeds 1 to 5. "
@@ -141,7 +142,8 @@ def command(
     demo-raft. Your process class, given as module:Class, needs no scenario either. A subclass gets
     that of its bundled protocol: changes:MyRaft means fuzz-raft --set protocol=changes:MyRaft.
     A class written from scratch is tested as a store, a failure detector, gossip or atomic commit,
-    or else against the properties that it states.
+    or else against the properties that it states. If it has several kinds of node, give
+    KIND=module:Class for each.
 
     With `nemesis: auto`, each seed gets faults of its own. By default, seeds 1 to 1,000 run, or 1
     to 20 with real servers. The lowest failing seed is explained as soon as it is known (on stderr

@@ -31,6 +31,7 @@ if TYPE_CHECKING:
     from splitbrain.sim.explore.result import CompletedBound, Exploration
 
 _MAX_WORKERS = 256
+_MAX_NODES = 64
 _NOT_REPEATED = ("time_s", "workers", "out", "as_json", "quiet", "verbose")
 
 
@@ -51,6 +52,21 @@ def _parse_timeouts(text: str) -> int | dict[str, int]:
     return {node: int(limit) for node, _, limit in pairs}
 
 
+def _parse_nodes(text: str) -> int | dict[str, int]:
+    """Parse ``--nodes``: a total, or a count for each kind, such as ``client=2,server=1``."""
+    pairs = [part.rpartition("=") for part in text.split(",")]
+    counts = {kind: int(count) for kind, _, count in pairs if count.isdecimal()}
+    is_total = "=" not in text
+    is_valid = len(counts) == len(pairs) and (is_total or "" not in counts)
+    if not (is_valid and min(counts.values()) >= 1 and sum(counts.values()) <= _MAX_NODES):
+        raise click.BadParameter(
+            f"{text!r} is not a valid number of nodes; give a total from 1 to {_MAX_NODES}, or a "
+            "number for each kind, such as client=2,server=1",
+            param_hint="'--nodes'",
+        )
+    return counts[""] if is_total else counts
+
+
 def _budget(flag: str, help: str, default: str = "as in your file, or 0") -> Callable[[Any], Any]:
     return click.option(
         flag, type=click.IntRange(0), metavar="N", help=f"{help} [default: {default}]"
@@ -68,6 +84,7 @@ def _choice(flag: str, *choices: str, help: str) -> Callable[[Any], Any]:
     "splitbrain explore raft --timeouts 1 --messages 3 --limit current_term=1",
     "splitbrain explore hunt-bare-raft --nodes 3 --mistake votes-twice --timeouts 1 "
     "--messages 6 --limit current_term=1",
+    "splitbrain explore client=mine:Client server=mine:Server --nodes client=2,server=1",
     "splitbrain explore my-scenario.yaml --crashes 1 --timeouts 2 --messages 4",
     "splitbrain explore mypackage.mymodule:MyProcess --invariant mychecks:agreement",
     "splitbrain explore my-scenario.yaml --strategy pct --walks 10000 --time 1m",
@@ -85,12 +102,13 @@ def _choice(flag: str, *choices: str, help: str) -> Callable[[Any], Any]:
         "--verbose",
     ),
 )
-@scenario_argument("what", "NAME|FILE|module:Class")
+@scenario_argument("what", "NAME|FILE|[KIND=]module:Class...")
 @click.option(
     "--nodes",
-    type=click.IntRange(1, 64),
-    metavar="N",
-    help="Number of nodes. [default: the scenario's, or 3 for a protocol]",
+    metavar="N|KIND=N",
+    help="Number of nodes, such as 2 or client=2,server=1. "
+    "[default: the scenario's, 3 for a protocol, or 2 of each kind, but 1 of a kind that another "
+    "names by a single NodeId]",
 )
 @set_option
 @mistake_option
@@ -300,7 +318,10 @@ def _checker(what: str, given: dict[str, Any]) -> ModelChecker:
             "that uses this protocol, and explore that file"
         )
     overrides = parse_overrides(given["changes"])
-    overrides |= {name: given[name] for name in ("nodes", "mistake") if given[name]}
+    if given["nodes"] is not None:
+        overrides["nodes"] = _parse_nodes(given["nodes"])
+    if given["mistake"]:
+        overrides["mistake"] = given["mistake"]
     options = {name: given[name] for name in MODEL_OPTIONS}
     search = Search(options, given["limited"], given["ignore"])
     symmetry = given["symmetry"] == "nodes"

@@ -8,6 +8,7 @@ from typing import Any
 import click
 
 from splitbrain._runtime.text import pluralize
+from splitbrain.cli.kind_arguments import join_kinds
 from splitbrain.cli.usage_hints import explain_extra_arguments, explain_scenario_key
 
 _FULL_HELP = "splitbrain.full_help"
@@ -70,9 +71,10 @@ class TwoLevelCommand(click.Command):
             extra = super().parse_args(ctx, [*args])
         except click.NoSuchOption as error:
             raise explain_scenario_key(error, args) from None
-        if extra:
+        if extra and not join_kinds(ctx, extra):
             raise explain_extra_arguments(ctx, extra)
-        return extra
+        ctx.args = []
+        return ctx.args
 
     def _changes_scenario(self) -> bool:
         """Return whether the command takes a scenario, and ``--set`` to change it."""
