@@ -27,7 +27,8 @@ ESSENTIALS = {
     "Test it": "sb.step testing.scenarios testing.check",
 }
 """The names that most users need. They come first, with their whole docstrings."""
-DETAILED = """assumes ClientOptions Machine Rpc ClusterHandle NodeHandle Program Command
+DETAILED = """replay ReplayResult
+    assumes ClientOptions Machine Rpc ClusterHandle NodeHandle Program Command
     Model always at_end each eventually on_step sometimes witness linearizable load fault_plans
     networks workloads step_invariant ClusterMachine ScenarioMachine"""
 """The names whose details the guides leave to this page. They get their whole docstrings; all
@@ -52,7 +53,7 @@ SECTIONS = {
     "Running and fuzzing": """load Scenario run RunResult campaign CampaignResult sweep SweepResult
         BatchResult set_limits __version__""",
     "Debugging": """explain Explanation shrink ShrinkResult decided RootCauseResult fixed FixResult
-        ask QueryResult plot PlotResult figure""",
+        replay ReplayResult ask QueryResult plot PlotResult figure""",
     "Verdicts": "Result Ok Violated Unknown Counterexample Evidence Obligation",
     "Clients": """Request Response NOT_LEADER NO_QUORUM OVERLOADED SESSION_EXPIRED SHUTTING_DOWN
         STEPPED_DOWN TRY_AGAIN""",

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from splitbrain.cli.replay import rerun
+from splitbrain._api.trace_reruns import rerun
 from splitbrain.scenarios.loader import library, load
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult

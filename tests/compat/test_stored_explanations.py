@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from splitbrain.cli.replay import rerun
+from splitbrain._api.trace_reruns import rerun
 from splitbrain.scenarios.runs.run_directory import read_run
 from splitbrain.views.viewer.page_data import page_data
 from splitbrain.views.viewer.run_loading import source_of

@@ -6,12 +6,13 @@ Any code that it includes is displayed first, and runs only after confirmation o
 from __future__ import annotations
 
 import sys
-from hashlib import sha256
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 import click
 
+from splitbrain._api.shared_runs import unpack
 from splitbrain.cli.common import note
 from splitbrain.cli.error_handling import CommandError
 
@@ -25,31 +26,7 @@ def unpack_shared(name: str, *, trust: bool) -> tuple[Path, SharedRun] | None:
     Returns None if ``name`` is neither a shared link nor a shared file. Raises CommandError if the
     user does not approve the shared code.
     """
-    if "#lab=" not in name and not name.endswith(".lab.json"):
-        return None
-    from splitbrain.classroom.site.sharing import module_name, read_shared_run
-    from splitbrain.scenarios.migrations import migrated_text
-    from splitbrain.scenarios.runs.code_shipping import install_sources
-    from splitbrain.scenarios.runs.manifest import known_files, write_files
-    from splitbrain.scenarios.runs.run_directory import ensure_runs_folder
-
-    found = read_shared_run(name)
-    if found is None:
-        return None
-    module = module_name(found.scenario)
-    files = {}
-    if module and found.protocol.strip():
-        _confirm_code(found, f"{module}.py", trust=trust)
-        files[f"{module}.py"] = found.protocol.encode()
-        install_sources(
-            {f"{module}.py": files[f"{module}.py"]}
-        )  # shadows a module of the same name
-    files["scenario.yaml"] = migrated_text(found.scenario, found.version).encode()
-    digest = sha256(b"\0".join(files.values())).hexdigest()[:12]
-    folder = ensure_runs_folder() / f"shared-{digest}"
-    folder.mkdir(parents=True, exist_ok=True)
-    write_files(folder, files, known_files(folder))
-    return folder / "scenario.yaml", found
+    return unpack(name, partial(_confirm_code, trust=trust))
 
 
 def _confirm_code(found: SharedRun, file: str, *, trust: bool) -> None:

@@ -5,9 +5,9 @@ import signal
 
 import pytest
 
+from splitbrain._api.errors import ArgumentError
+from splitbrain._api.trace_reruns import rerun
 from splitbrain._runtime import watchdog
-from splitbrain.cli.error_handling import CommandError
-from splitbrain.cli.replay import rerun
 from splitbrain.protocols.api import MS, SECOND
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.sim.programs.lifecycle import CannotRun, RestartRun
@@ -165,7 +165,7 @@ def test_unsupported_call_mid_run_restarts_in_real_time_and_marks_the_trace(tmp_
     assert [line.text for _, _, line, _ in run.observations] == ["done"]
     assert runtime_used_by_run(run.cluster).name == "real"
     run.cluster.recorder.write(path := tmp_path / "trace.jsonl", run.end_us)
-    with pytest.raises(CommandError, match=r"real time \(node n1 starts another process"):
+    with pytest.raises(ArgumentError, match=r"real time \(node n1 starts another process"):
         rerun(read_trace(path), path)
 
 
