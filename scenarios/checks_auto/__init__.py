@@ -32,6 +32,7 @@ In reading order:
 * `auto_checks` merges the guarantees with the checks that the scenario lists.
 * `client_traffic`, `rumor_sources`, `replica_updates` and `transactions` give a protocol something
   to do, with the helpers in `activity`. `default_size` chooses nodes and duration.
+* `script_scenarios` turns a `script` into faults and calls, and adds what that assumes.
 * `lossy_examples` leaves out of a bundled example what a lasting loss rules out.
 * `unbounded_checks` removes the bounds of ``checks``, and `sweeps` sums up a sweep's points.
 """

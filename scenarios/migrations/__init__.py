@@ -24,9 +24,9 @@ from splitbrain.scenarios.migrations.releases import (
 )
 from splitbrain.scenarios.migrations.table import STEPS
 from splitbrain.scenarios.model import SCRIPT
-from splitbrain.scenarios.reading.moves import lines_of
 from splitbrain.scenarios.reading.yaml import OneLine, read_yaml, yaml_text
 from splitbrain.scenarios.reading.yaml_events import UnreadableError
+from splitbrain.sim.faults.moves import lines_of
 
 
 def migrate(stored: Mapping[str, Any], version: object = None) -> dict[str, Any]:

@@ -39,13 +39,13 @@ from splitbrain.scenarios.reading.draw_syntax import (
     WHEN_OFF,
 )
 from splitbrain.scenarios.reading.graph_files import SUFFIXES
-from splitbrain.scenarios.reading.moves import HOLDS, OPTIONS_BY_VERB
 from splitbrain.scenarios.reading.scalar_fields import MAX_NODES, NAME, NODE_ID
 from splitbrain.scenarios.reading.scenario import KEYS
 from splitbrain.scenarios.traffic.parse import MAELSTROM_KEYS, TRAFFIC_KEYS
 from splitbrain.scenarios.traffic.workload import MAX_CALLS, operations_of
 from splitbrain.sim.check.commit import MAY_BLOCK
 from splitbrain.sim.faults.faults import NAMES
+from splitbrain.sim.faults.moves import HOLDS, OPTIONS_BY_VERB
 from splitbrain.sim.faults.nemesis_spec import BUDGET_MAX, Mode
 from splitbrain.sim.faults.plan import plan_entry_schema
 from splitbrain.sim.faults.schema import described, nemesis_kind_schema

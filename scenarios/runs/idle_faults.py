@@ -14,10 +14,10 @@ from splitbrain._runtime.remarks import Kind, Remark
 from splitbrain._runtime.text import join_first
 from splitbrain.scenarios.model import SCRIPT, Scenario
 from splitbrain.scenarios.process.class_under_test import under_test
-from splitbrain.scenarios.reading.moves import parse_script
 from splitbrain.scenarios.runs.caveats import Caveat
 from splitbrain.sim.faults.describe import describe
 from splitbrain.sim.faults.faults import Fault, Hold
+from splitbrain.sim.faults.moves import parse_script
 from splitbrain.sim.faults.usage import Usage
 from splitbrain.sim.validation import format_flow
 

@@ -21,7 +21,7 @@ from splitbrain.sim.check.predicates import Envelope, evaluate_predicate
 from splitbrain.sim.cluster.disk import Disk
 
 if TYPE_CHECKING:
-    from splitbrain.sim.check.invariants import ClusterState
+    from splitbrain.sim.check.cluster_state import ClusterState
     from splitbrain.sim.cluster import OperationRecord
 
 _KINDS: dict[type, str] = {Receive: "deliver", Fire: "timeout", Invoke: "call"}

@@ -3,7 +3,7 @@
 * `faults` defines one dataclass per fault type, which declares what kind of fault it is.
 * `plan` parses and serializes fault plans, using `syntax` and `targets`. `schema` generates their
   JSON Schema, and `describe` their English descriptions.
-* `script` recognizes a plan that plays a run move by move.
+* `moves` parses a script into the faults that play it, and `script` recognizes such a plan.
 * `repetition` reads the keys that make an entry repeat.
 * `inject` schedules a plan on a cluster. `target_resolver` selects each fault's nodes,
   `node_effects` and `network_effects` apply it, and `usage` counts what it affected.

@@ -73,7 +73,7 @@ SCENARIO = {
     **dict.fromkeys(("unavailable_after", "drawn", "fitted"), NOT_SIMULATED),
     "simpy": NEEDS_FILE,
     "episodes": "only a campaign reads it; see tests/search/campaign/test_episode_seeds.py",
-    "script": "it excludes `faults`; see tests/scenarios/reading/test_script.py",
+    "script": "it excludes `faults`; see checks_auto/test_script_scenarios.py",
     "ends_early": "it only cuts a run short; see tests/verdicts/test_early_end.py",
     "ends_in_calm": "only a calm reads it; see tests/scenarios/verdict/test_lasting_conditions.py",
     "protocol": Sample("phi-accrual"),

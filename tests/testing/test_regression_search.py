@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 import splitbrain as sb
-from splitbrain.search.shrinking.original_search import OriginalSearch
+from splitbrain.search.campaign.original_search import OriginalSearch
 from splitbrain.testing import check_regression
 from splitbrain.testing.regression_search import load_search
 

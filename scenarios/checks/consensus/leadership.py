@@ -21,6 +21,7 @@ from splitbrain.protocols.contract import field_of, has_role, kind_of
 from splitbrain.protocols.values import NodeId
 from splitbrain.scenarios.checks.inputs.checker_inputs import correct_nodes, stable_from
 from splitbrain.scenarios.checks.inputs.command_inputs import command_needs
+from splitbrain.sim.check.cluster_state import ClusterState
 from splitbrain.sim.check.elections import (
     BECAME,
     STEPPED,
@@ -29,7 +30,7 @@ from splitbrain.sim.check.elections import (
     term_or_ballot_of,
 )
 from splitbrain.sim.check.evidence import Evidence
-from splitbrain.sim.check.invariants import ClusterState, EventuallyAlways
+from splitbrain.sim.check.invariants import EventuallyAlways
 from splitbrain.sim.check.result import Obligation, Ok, Result, Unknown, Violated
 from splitbrain.sim.check.step_watchers import add_after_step_callback
 from splitbrain.sim.check.stream import NODE_EVENTS, STOPS

@@ -17,9 +17,10 @@ from splitbrain._runtime.property_coverage import HOW_TO_SILENCE
 from splitbrain.protocols.contract import is_step_predicate
 from splitbrain.protocols.step import durable_state
 from splitbrain.protocols.values import NodeId
+from splitbrain.sim.check.cluster_state import ClusterState
 from splitbrain.sim.check.corruption.snapshots import Snapshot, take_snapshot
 from splitbrain.sim.check.corruption.states import StateCorrupter
-from splitbrain.sim.check.invariants import ClusterState, Predicate, PredicateCheck
+from splitbrain.sim.check.invariants import Predicate, PredicateCheck
 from splitbrain.sim.check.predicates import evaluate_predicate, users_function
 from splitbrain.sim.check.probes.sites import Exit, FunctionSource, lines_of
 from splitbrain.sim.check.vocabulary import Vocabulary

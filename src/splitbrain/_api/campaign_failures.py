@@ -29,11 +29,11 @@ from splitbrain.search.campaign.failure_files import (
     scenario_of_seed,
     with_fix,
 )
+from splitbrain.search.campaign.original_search import OriginalSearch
 from splitbrain.search.campaign.stored_failures import (
     StoredCampaign,
     read_campaign,
 )
-from splitbrain.search.shrinking.original_search import OriginalSearch
 
 
 @dataclass(frozen=True, slots=True)

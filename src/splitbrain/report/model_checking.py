@@ -14,8 +14,8 @@ from splitbrain.report.many_runs import labelled_lines
 from splitbrain.report.run_summary import VERDICT_LABELS
 from splitbrain.report.table import coloured, columns
 from splitbrain.scenarios.model import SCRIPT
-from splitbrain.scenarios.reading.moves import MOVE_US, parse_script
 from splitbrain.sim.check.result import without_title
+from splitbrain.sim.faults.moves import MOVE_US, parse_script
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult

@@ -5,7 +5,7 @@ from click.testing import CliRunner
 
 import splitbrain as sb
 from splitbrain.cli import main
-from tests.scenarios.reading.test_script import Teller, hears_in_order
+from tests.scenarios.tellers import Teller, hears_in_order
 
 pytestmark = pytest.mark.moderate
 

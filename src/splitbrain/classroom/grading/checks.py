@@ -22,8 +22,8 @@ from splitbrain.report.number_format import format_timestamp
 from splitbrain.scenarios.checks.inputs.checker_inputs import down_times, stable_from
 from splitbrain.scenarios.checks.user_defined.user_functions import WitnessedMessage
 from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.sim.check.cluster_state import ClusterState
 from splitbrain.sim.check.commit_records import collect_transactions, parse_vote_or_decision
-from splitbrain.sim.check.invariants import ClusterState
 from splitbrain.sim.cluster import OperationRecord
 from splitbrain.sim.cluster.roles import role_of
 from splitbrain.sim.units import format_duration

@@ -15,8 +15,8 @@ from splitbrain.scenarios.traffic.declared_callers import is_caller
 from splitbrain.scenarios.traffic.drawn_calls import operations_in
 from splitbrain.search.episodes.stage import Stage
 from splitbrain.search.model_checking.checks import with_checks
+from splitbrain.sim.check.cluster_state import ClusterState
 from splitbrain.sim.check.half_updates import copy_containers
-from splitbrain.sim.check.invariants import ClusterState
 from splitbrain.sim.check.messages_in_flight import may_read_messages
 from splitbrain.sim.check.predicates import evaluate_predicate
 from splitbrain.sim.check.result import Violated

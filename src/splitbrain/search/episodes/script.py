@@ -12,28 +12,18 @@ from itertools import takewhile
 from typing import Any
 
 from splitbrain.protocols.values import NodeId
-from splitbrain.scenarios.model import SCRIPT, Scenario, split_entry
-from splitbrain.scenarios.reading.moves import MOVE_US, OWN, invocation_of, joined_lines
-from splitbrain.scenarios.reading.script import DEFAULT_TIME_SCALE_US
-from splitbrain.scenarios.reading.scripted_workload import KEYS_WITHOUT_LOAD
+from splitbrain.scenarios.checks_auto.script_scenarios import DEFAULT_TIME_SCALE_US
+from splitbrain.scenarios.model import SCRIPT, Scenario
 from splitbrain.search.episodes.moves import Delivery, Invocation, Restart, Retry, Timeout
 from splitbrain.search.episodes.replay import Played, Replayer
 from splitbrain.search.episodes.stage import SPARE_CALLS, Stage, is_safety_check
 from splitbrain.search.episodes.world import World, retry_timer
+from splitbrain.search.untimed import invocation_of, system_of, untimed_check, untimed_traffic
+from splitbrain.sim.faults.moves import MOVE_US, OWN, joined_lines
 from splitbrain.sim.units import format_duration
-from splitbrain.sim.validation import thaw_data
 
 Raw = dict[str, Any]
 
-_KEPT_KEYS = (
-    *("name", "title", "protocol", "mistake", "parameters", "node_parameters", "nodes"),
-    *("assumptions", "time_scale", "fitted"),
-)
-_TIMED_TRAFFIC_KEYS = (
-    *("clients", "loop", "think", "rate", "arrivals", "operations", "from", "until", "idle"),
-    *("bursts", "calls", "also", "pinned"),
-)
-_LIVENESS = ("bound", "may_block")  # the parameters of a safety check that ask for more
 _SCALES_OF_PAUSE = 5  # for recovery, before the calm has one call in each time scale
 
 
@@ -62,11 +52,6 @@ def write_script(replayer: Replayer, played: Sequence[Played]) -> Raw:
     holds = {"hold": OWN} if world.holds_own_messages else {}
     script = {"optional": True, **holds, "moves": joined_lines([*_lines(world, played)])}
     return {**raw, "checks": [*_safety_checks(scenario)], "seeds": [stage.seed], SCRIPT: script}
-
-
-def system_of(scenario: Scenario) -> Raw:
-    """Return the keys of a scenario that say what runs, without its network, faults and load."""
-    return {key: thaw_data(scenario.raw[key]) for key in _KEPT_KEYS if scenario.raw.get(key)}
 
 
 def _lines(world: World, played: Sequence[Played]) -> Iterator[Raw]:
@@ -152,13 +137,6 @@ def _workload(stage: Stage, played: Sequence[Played], from_us: int, gap_us: int)
         yield {"at": format_duration(from_us + number * gap_us), "node": node, **(call.entry or {})}
 
 
-def untimed_traffic(scenario: Scenario, *, has_load: bool) -> Raw:
-    """Return the keys of ``traffic`` that do not say when clients call, or without load, what."""
-    written = thaw_data(scenario.raw["traffic"])
-    untimed = {key: value for key, value in written.items() if key not in _TIMED_TRAFFIC_KEYS}
-    return {key: value for key, value in untimed.items() if has_load or key in KEYS_WITHOUT_LOAD}
-
-
 def _traffic(stage: Stage, from_us: int, gap_us: int) -> Raw:
     return {
         **untimed_traffic(stage.scenario, has_load=True),
@@ -173,10 +151,3 @@ def _safety_checks(scenario: Scenario) -> Iterator[Any]:
     for check, entry in zip(scenario.checks, scenario.raw["checks"], strict=True):
         if is_safety_check(check):
             yield untimed_check(entry)
-
-
-def untimed_check(entry: object) -> Any:
-    """Return an entry of ``checks`` without the parameters that ask for more than safety."""
-    name, parameters = split_entry(thaw_data(entry))
-    untimed = {key: value for key, value in parameters.items() if key not in _LIVENESS}
-    return {name: untimed} if untimed else name

@@ -20,9 +20,10 @@ from splitbrain.search.episodes.options import with_small_options
 from splitbrain.search.episodes.recasting import recastings
 from splitbrain.search.episodes.replay import Played, Replayer
 from splitbrain.search.episodes.script import calm_start_us, write_script
-from splitbrain.search.episodes.stage import Stage, is_playable, timing_of
+from splitbrain.search.episodes.stage import Stage, is_playable
 from splitbrain.search.episodes.styles import Style, style_of
 from splitbrain.search.episodes.world import Runaway, World
+from splitbrain.search.untimed import timing_of
 from splitbrain.sim.check.result import Violated
 
 _MAX_DRAWS = 6

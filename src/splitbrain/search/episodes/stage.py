@@ -6,12 +6,10 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, fields, replace
 from itertools import chain
 from random import Random
-from typing import Any, Literal, NamedTuple
+from typing import Any, NamedTuple
 
-from splitbrain.protocols.assumptions import may_rely_on_timing
 from splitbrain.protocols.machines import is_read_only
 from splitbrain.protocols.values import NodeId
-from splitbrain.scenarios.checks.recovery.service_limits import has_leases
 from splitbrain.scenarios.checks.user_defined.caller_checks import CALLERS
 from splitbrain.scenarios.model import CheckSpec, Scenario
 from splitbrain.scenarios.reading.draw_syntax import DRAWN_CALLS
@@ -28,6 +26,7 @@ from splitbrain.scenarios.traffic.workload import (
     operation_class,
     substitute_index,
 )
+from splitbrain.search.untimed import timing_of
 from splitbrain.sim.units import format_duration
 from splitbrain.sim.validation import thaw_data
 
@@ -45,8 +44,6 @@ _REPETITIONS = 8  # of one entry of the workload
 _THINKS_US = (103, 503, 2_003, None)
 """How long a drawn caller thinks: for tens or hundreds of moves, so that others can overtake it
 before any timer is due, or as long as was drawn. The last digit puts its steps between moves."""
-
-Timing = Literal["irrelevant", "undeclared", "needed"]
 
 
 class Call(NamedTuple):
@@ -168,19 +165,6 @@ def is_playable(scenario: Scenario) -> bool:
         and any(map(is_safety_check, scenario.checks))
         and timing_of(scenario) != "needed"
     )
-
-
-def timing_of(scenario: Scenario) -> Timing:
-    """Return whether the safety of a scenario's classes depends on timing, as far as they say."""
-    model = fault_model(scenario)
-    if not model.is_asynchronous or has_leases(scenario):
-        return "needed"
-    if model.assumptions.early_timers:
-        return "irrelevant"
-    if "early_timers" in scenario.assumptions:
-        return "needed"
-    processes = map(scenario.maker(), scenario.nodes)
-    return "needed" if any(map(may_rely_on_timing, processes)) else "undeclared"
 
 
 def _commands(scenario: Scenario, rng: Random) -> Iterator[Call]:

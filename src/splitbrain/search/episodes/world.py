@@ -32,7 +32,6 @@ from splitbrain.protocols.step import (
     snapshot,
 )
 from splitbrain.protocols.values import NodeId, Signed, make_signed
-from splitbrain.scenarios.reading.moves import LATENCY_US, MOVE_US
 from splitbrain.scenarios.traffic.client_processes import Directions, client_process
 from splitbrain.scenarios.traffic.declared_callers import is_caller
 from splitbrain.search.episodes.callers import ENDED, CallerState, next_yield
@@ -51,6 +50,7 @@ from splitbrain.search.episodes.stage import Stage
 from splitbrain.sim.cluster import OperationRecord
 from splitbrain.sim.explore.processes import Processes
 from splitbrain.sim.explore.steps import Envelope, Step
+from splitbrain.sim.faults.moves import LATENCY_US, MOVE_US
 from splitbrain.sim.rng import Streams
 
 T = TypeVar("T")

@@ -20,22 +20,27 @@ from splitbrain.scenarios.loader import from_value
 from splitbrain.scenarios.model import SCRIPT, Scenario, split_entry
 from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.reading.fault_model import fault_model
-from splitbrain.scenarios.reading.moves import (
-    CLIENTS,
-    MOVE_US,
-    OWN,
-    invocation_of,
-    joined_lines,
-    parse_script,
-)
 from splitbrain.scenarios.runner import begin, run_scenario
 from splitbrain.scenarios.runs.result import RunResult
-from splitbrain.search.episodes.script import system_of, untimed_check, untimed_traffic
-from splitbrain.search.episodes.stage import Timing, timing_of
+from splitbrain.search.untimed import (
+    Timing,
+    invocation_of,
+    system_of,
+    timing_of,
+    untimed_check,
+    untimed_traffic,
+)
 from splitbrain.sim.check.result import Violated
 from splitbrain.sim.explore.result import Path
 from splitbrain.sim.explore.steps import Step
 from splitbrain.sim.faults import faults
+from splitbrain.sim.faults.moves import (
+    CLIENTS,
+    MOVE_US,
+    OWN,
+    joined_lines,
+    parse_script,
+)
 from splitbrain.sim.faults.selection import selects
 from splitbrain.sim.units import format_duration
 

@@ -9,10 +9,10 @@ from splitbrain.scenarios.checks.recovery import recovers
 from splitbrain.scenarios.checks.violation_kinds import failures
 from splitbrain.scenarios.model import ENDS_EARLY, SCRIPT, Scenario
 from splitbrain.scenarios.reading.calm_endings import key_of_listed
-from splitbrain.scenarios.reading.moves import lines_of
 from splitbrain.scenarios.runner import run_scenario
 from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.search.shrinking.candidates import Case, Raw
+from splitbrain.sim.faults.moves import lines_of
 from splitbrain.sim.faults.plan import Plan, serialize_plan
 
 

@@ -34,7 +34,6 @@ from typing import Any
 from splitbrain.scenarios.model import SCRIPT, Scenario
 from splitbrain.scenarios.process.command_scenarios import has_commands
 from splitbrain.scenarios.process.profiles import without_defaults
-from splitbrain.scenarios.reading.moves import joined_lines, lines_of, parse_script, split_line
 from splitbrain.scenarios.runs.fitting_record import is_general_search
 from splitbrain.scenarios.runs.needed_results import arguments_equal_to_results
 from splitbrain.scenarios.traffic.client_nodes import FinalReads
@@ -52,6 +51,7 @@ from splitbrain.search.shrinking.message_losses import with_explicit_losses
 from splitbrain.search.shrinking.workload import expand_workload, with_lowest_client_numbers
 from splitbrain.sim.explore.shrink import ddmin, minimize_integer, thin_out
 from splitbrain.sim.faults.faults import Fault
+from splitbrain.sim.faults.moves import joined_lines, lines_of, parse_script, split_line
 from splitbrain.sim.faults.plan import Plan, serialize_plan
 from splitbrain.sim.units import format_duration, parse_duration
 

@@ -13,7 +13,7 @@ import splitbrain as sb
 from splitbrain._runtime.property_coverage import PropertyCoverage
 from splitbrain.protocols.consensus.raft.state import Role
 from splitbrain.protocols.election.leading import Role as ElectionRole
-from splitbrain.sim.check.invariants import ClusterState
+from splitbrain.sim.check.cluster_state import ClusterState
 from splitbrain.sim.check.probes.type_probe import TypeProbe
 
 

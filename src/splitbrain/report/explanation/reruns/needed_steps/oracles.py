@@ -12,7 +12,8 @@ from typing import TYPE_CHECKING, Any
 from splitbrain._runtime.watchdog import one_step
 from splitbrain.protocols.step import Effect, Invoke, Observe, Receive, Reply, Send, Snapshot
 from splitbrain.report.explanation.reruns.needed_steps.replay import HANDLER_WORK, Played, Replayer
-from splitbrain.sim.check.invariants import Always, ClusterState
+from splitbrain.sim.check.cluster_state import ClusterState
+from splitbrain.sim.check.invariants import Always
 from splitbrain.sim.check.predicates import evaluate_predicate
 from splitbrain.sim.explore.steps import Envelope
 

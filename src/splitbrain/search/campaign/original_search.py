@@ -21,6 +21,7 @@ from splitbrain.scenarios.runs.result import RunResult
 from splitbrain.search.campaign.failure_files import seeds_by_kind
 from splitbrain.search.campaign.fix_confidence import MIN_NEW_SEEDS, seeds_needed
 from splitbrain.search.campaign.seed_rows import count_steps
+from splitbrain.search.shrinking.short_campaign import ShortCampaign
 from splitbrain.sim.campaign.result_store import Row
 
 _CONFIDENCE = 0.95
@@ -30,32 +31,6 @@ _MAX_SECONDS = 15
 _STEPS_PER_SECOND = 7_000
 _SETUP_STEPS = 250
 _MAX_SEEDS_OF_PROGRAMS = 5  # a run of real servers takes seconds, whatever its steps
-
-
-@dataclass(frozen=True, slots=True)
-class ShortCampaign:
-    """What a regression test runs if its minimal scenario passes.
-
-    Attributes:
-        base: The name of a bundled search, or None.
-        raw: The overrides of that search, or else the whole scenario, as plain data.
-        known_seeds: Seeds that had the failure. They run first.
-        n_seeds: The seeds from 1 to this number follow.
-        seconds: An estimate of the time that all of them take; None for programs.
-        is_cut_short: Whether the failure was so rare that it would take more seeds to find again.
-    """
-
-    base: str | None
-    raw: Mapping[str, Any]
-    known_seeds: tuple[int, ...]
-    n_seeds: int
-    seconds: int | None
-    is_cut_short: bool
-
-    @property
-    def size(self) -> int:
-        """The number of different seeds."""
-        return self.n_seeds + sum(not 1 <= seed <= self.n_seeds for seed in self.known_seeds)
 
 
 @dataclass(frozen=True, slots=True)

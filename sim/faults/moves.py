@@ -8,11 +8,9 @@ Suppose that the second move is ``{deliver: Vote, from: n2, to: n1}``. It become
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import fields as fields_of
 from itertools import product
 from typing import Any, NamedTuple
 
-from splitbrain.scenarios.process.plain_data import plain_data
 from splitbrain.sim.units import format_duration, parse_positive_duration
 from splitbrain.sim.validation import (
     FieldError,
@@ -244,12 +242,6 @@ def _calls(verb: str, line: Raw, at_us: int) -> Iterator[Raw]:
     if verb == "invoke":
         keys = ("node", "client", "invoke", "with", "optional")
         yield {"at": format_duration(at_us), **{key: line[key] for key in keys if key in line}}
-
-
-def invocation_of(operation: Any) -> Raw:
-    """Return the line that invokes an operation or a command, without its node."""
-    arguments = {one.name: plain_data(getattr(operation, one.name)) for one in fields_of(operation)}
-    return {"invoke": type(operation).__name__, **({"with": arguments} if arguments else {})}
 
 
 def joined_lines(lines: list[Raw]) -> list[Raw]:

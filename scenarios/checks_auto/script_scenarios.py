@@ -14,7 +14,7 @@ from splitbrain.protocols.values import SECOND
 from splitbrain.scenarios.checks_auto.unbounded_checks import with_awaited_end
 from splitbrain.scenarios.model import AUTO, SCRIPT, Completion, Scenario
 from splitbrain.scenarios.process.client_settings import NO_TRAFFIC
-from splitbrain.scenarios.reading.moves import CLIENTS, LATENCY_US, OWN, Move, Script, parse_script
+from splitbrain.sim.faults.moves import CLIENTS, LATENCY_US, OWN, Move, Script, parse_script
 from splitbrain.sim.units import format_duration, parse_positive_duration
 from splitbrain.sim.validation import FieldError, FieldErrors, Path
 

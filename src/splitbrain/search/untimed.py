@@ -1,0 +1,68 @@
+"""What the searches without time share: when they may convict, and what their scripts keep.
+
+Episodes and the model checker both fire timers at will, and both write a find as a script.
+"""
+
+from __future__ import annotations
+
+from dataclasses import fields
+from typing import Any, Literal
+
+from splitbrain.protocols.assumptions import may_rely_on_timing
+from splitbrain.scenarios.checks.recovery.service_limits import has_leases
+from splitbrain.scenarios.model import Scenario, split_entry
+from splitbrain.scenarios.process.plain_data import plain_data
+from splitbrain.scenarios.reading.fault_model import fault_model
+from splitbrain.scenarios.reading.scripted_workload import KEYS_WITHOUT_LOAD
+from splitbrain.sim.validation import thaw_data
+
+Raw = dict[str, Any]
+Timing = Literal["irrelevant", "undeclared", "needed"]
+
+_KEPT_KEYS = (
+    *("name", "title", "protocol", "mistake", "parameters", "node_parameters", "nodes"),
+    *("assumptions", "time_scale", "fitted"),
+)
+_TIMED_TRAFFIC_KEYS = (
+    *("clients", "loop", "think", "rate", "arrivals", "operations", "from", "until", "idle"),
+    *("bursts", "calls", "also", "pinned"),
+)
+_LIVENESS = ("bound", "may_block")  # the parameters of a safety check that ask for more
+
+
+def timing_of(scenario: Scenario) -> Timing:
+    """Return whether the safety of a scenario's classes depends on timing, as far as they say."""
+    model = fault_model(scenario)
+    if not model.is_asynchronous or has_leases(scenario):
+        return "needed"
+    if model.assumptions.early_timers:
+        return "irrelevant"
+    if "early_timers" in scenario.assumptions:
+        return "needed"
+    processes = map(scenario.maker(), scenario.nodes)
+    return "needed" if any(map(may_rely_on_timing, processes)) else "undeclared"
+
+
+def system_of(scenario: Scenario) -> Raw:
+    """Return the keys of a scenario that say what runs, without its network, faults and load."""
+    return {key: thaw_data(scenario.raw[key]) for key in _KEPT_KEYS if scenario.raw.get(key)}
+
+
+def untimed_traffic(scenario: Scenario, *, has_load: bool) -> Raw:
+    """Return the keys of ``traffic`` that do not say when clients call, or without load, what."""
+    written = thaw_data(scenario.raw["traffic"])
+    untimed = {key: value for key, value in written.items() if key not in _TIMED_TRAFFIC_KEYS}
+    return {key: value for key, value in untimed.items() if has_load or key in KEYS_WITHOUT_LOAD}
+
+
+def untimed_check(entry: object) -> Any:
+    """Return an entry of ``checks`` without the parameters that ask for more than safety."""
+    name, parameters = split_entry(thaw_data(entry))
+    untimed = {key: value for key, value in parameters.items() if key not in _LIVENESS}
+    return {name: untimed} if untimed else name
+
+
+def invocation_of(operation: Any) -> Raw:
+    """Return the line that invokes an operation or a command, without its node."""
+    arguments = {one.name: plain_data(getattr(operation, one.name)) for one in fields(operation)}
+    return {"invoke": type(operation).__name__, **({"with": arguments} if arguments else {})}
