@@ -51,6 +51,7 @@ def test_explore_asks_for_a_count_of_each_kind(splitbrain):
 def test_explore_takes_a_dict_of_classes():
     classes = {"buyer": own.Buyer, "office": own.ForgetsSales}
     result = sb.explore(classes, nodes={"office": 1, "buyer": 2}, crashes=1, timeouts=0, messages=2)
+    assert result.run.on == "simulator"  # a script has the calls, with their records and bytes
     assert result.verdict.verdict == "violated"
     assert result.run.scenario.kinds.named == {"office": ("n1",), "buyer": ("n2", "n3")}
 

@@ -22,6 +22,7 @@ from splitbrain.scenarios.reading.errors import ScenarioError
 from splitbrain.scenarios.reading.fault_model import fault_model
 from splitbrain.scenarios.runner import begin, run_scenario
 from splitbrain.scenarios.runs.result import RunResult
+from splitbrain.scenarios.traffic.workload import call_of, operation_class, substitute_index
 from splitbrain.search.untimed import (
     Timing,
     invocation_of,
@@ -43,6 +44,7 @@ from splitbrain.sim.faults.moves import (
 )
 from splitbrain.sim.faults.selection import selects
 from splitbrain.sim.units import format_duration
+from splitbrain.sim.validation import FieldError, thaw_data
 
 Raw = dict[str, Any]
 
@@ -78,7 +80,10 @@ def confirmed_run(
     is_on_time = timing_along(scenario, path) != "irrelevant"
     if is_on_time and not fault_model(scenario).is_asynchronous:
         return None  # a message that is held back during a wait would be too late
-    moves = [*_lines(scenario, steps, repeats_messages)]
+    try:
+        moves = [*_lines(scenario, steps, repeats_messages)]
+    except FieldError:  # a command has an argument that is no plain data
+        return None
     trial = _Trial(scenario, checks, _holds(scenario, steps))
     has_choices = any(step.choices for step in steps)
     seeds = range(1, _MAX_SEEDS + 1) if has_choices or is_on_time else [1]
@@ -185,10 +190,23 @@ def _line(scenario: Scenario, step: Step) -> Raw | None:
     match step.event:
         case Fire(timer):
             return {"fire": step.node, "type": type(timer).__name__, **_fields(timer)}
-        case Invoke(_, operation):
-            key = "node" if step.node in scenario.nodes else "client"
-            return {**invocation_of(operation), key: step.node}
+        case Invoke(_, operation) if step.node in scenario.nodes:
+            return {**_written_call(scenario, operation), "node": step.node}
+        case Invoke(_, command):
+            return {**invocation_of(command), "client": step.node}
     return {step.kind: step.node} if step.kind in ("crash", "recover") else None
+
+
+def _written_call(scenario: Scenario, operation: object) -> Raw:
+    """Return an operation as the workload writes it, which can express any type of argument."""
+    for item, entry in zip(scenario.workload, scenario.raw["workload"], strict=False):
+        cls = operation_class(scenario.kinds, item.invoke, item.node)
+        for number in range(1, item.times + 1):
+            if call_of(item, cls, number) == operation:
+                written = {key: entry[key] for key in ("invoke", "with") if key in entry}
+                line: Raw = substitute_index(thaw_data(written), number)
+                return line
+    return invocation_of(operation)
 
 
 def _fields(value: object) -> Raw:
