@@ -14,6 +14,7 @@ from splitbrain.scenarios.model import Scenario, split_entry
 from splitbrain.scenarios.process.plain_data import plain_data
 from splitbrain.scenarios.reading.fault_model import fault_model
 from splitbrain.scenarios.reading.scripted_workload import KEYS_WITHOUT_LOAD
+from splitbrain.sim.units import format_duration
 from splitbrain.sim.validation import thaw_data
 
 Raw = dict[str, Any]
@@ -62,7 +63,20 @@ def untimed_check(entry: object) -> Any:
     return {name: untimed} if untimed else name
 
 
-def invocation_of(operation: Any) -> Raw:
-    """Return the line that invokes an operation or a command, without its node."""
-    arguments = {one.name: plain_data(getattr(operation, one.name)) for one in fields(operation)}
-    return {"invoke": type(operation).__name__, **({"with": arguments} if arguments else {})}
+def invocation_of(command: Any) -> Raw:
+    """Return the line that invokes a client's command, without its client and its node."""
+    arguments = {}
+    for field in fields(command):
+        value = plain_data(getattr(command, field.name))
+        name = field.name.removesuffix("_us")
+        arguments[name] = value if name == field.name else _as_durations(value)
+    return {"invoke": type(command).__name__, **({"with": arguments} if arguments else {})}
+
+
+def _as_durations(value: object) -> object:
+    """Give each number of microseconds in an argument its unit, as a scenario file requires."""
+    if isinstance(value, list):
+        return [*map(_as_durations, value)]
+    if isinstance(value, dict):
+        return {key: _as_durations(item) for key, item in value.items()}
+    return format_duration(value) if type(value) is int else value
