@@ -35,6 +35,9 @@ from splitbrain.sim.units import format_duration
 
 _EVENTS_PER_SETUP = 1_000  # drawing and checking a seed take about as long as so many events
 _MAX_RARITY = 16  # a guess is cheap if one of so many of its turns can afford it
+# Other faults mask most waits, so a time that the class is known to have skips none of its first
+# turns. Otherwise a short campaign would pass after two or three waits.
+_FULL_ROUNDS = 10
 _OUTAGES = ("isolate", "crash", "hold")  # besides a pause
 
 
@@ -109,6 +112,8 @@ def _time_of_turn(setup: Setup, turn: int) -> OwnTime | None:
     round_number, position = divmod(turn // 2, len(deck))
     time = deck[position]
     rarity = _rarity(setup, time)
+    if time.source and rarity <= _MAX_RARITY and round_number < _FULL_ROUNDS:
+        return time
     # Each time has a turn among the first hundred seeds. Round 0 would need seed 0.
     return time if round_number % rarity == 1 % rarity else None
 

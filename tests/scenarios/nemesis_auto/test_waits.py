@@ -64,11 +64,12 @@ def test_a_timer_that_only_a_restart_sets_is_known():
 
 
 @pytest.mark.slow
-def test_the_first_hundred_seeds_outlast_a_costly_timer_but_most_do_not():
+def test_several_early_seeds_outlast_a_costly_timer_but_few_later_ones_do():
     scenario = sb.load(LapsesByTimer, parameters={"beat": "10ms"})
-    durations_us = {seed: scenario.for_seed(seed).duration_us for seed in WAITING[:60]}
+    durations_us = {seed: scenario.for_seed(seed).duration_us for seed in WAITING[:160]}
     lasting = [seed for seed, us in durations_us.items() if us > 45 * sb.SECOND]
-    assert lasting[0] < 100 and len(lasting) < 15
+    assert sum(seed < 150 for seed in lasting) >= 6
+    assert 0 < sum(seed in WAITING[100:] for seed in lasting) < 15
 
 
 @pytest.mark.parametrize("search", [Room, "fuzz-heartbeat"])
