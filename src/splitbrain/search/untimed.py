@@ -8,6 +8,7 @@ from __future__ import annotations
 from dataclasses import fields
 from typing import Any, Literal
 
+from splitbrain._runtime.parameters import written_name
 from splitbrain.protocols.assumptions import may_rely_on_timing
 from splitbrain.scenarios.checks.recovery.service_limits import has_leases
 from splitbrain.scenarios.model import Scenario, split_entry
@@ -68,13 +69,13 @@ def invocation_of(command: Any) -> Raw:
     arguments = {}
     for field in fields(command):
         value = plain_data(getattr(command, field.name))
-        name = field.name.removesuffix("_us")
+        name = written_name(field.name)
         arguments[name] = value if name == field.name else _as_durations(value)
     return {"invoke": type(command).__name__, **({"with": arguments} if arguments else {})}
 
 
 def _as_durations(value: object) -> object:
-    """Give each number of microseconds in an argument its unit, as a scenario file requires."""
+    """Format the microseconds in a value as durations, such as ``1500`` as ``1.5ms``."""
     if isinstance(value, list):
         return [*map(_as_durations, value)]
     if isinstance(value, dict):
