@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from splitbrain.scenarios.loader import ScenarioError, from_value, load, read_raw
+from splitbrain.scenarios.loader import ScenarioError, from_value, load, read_raw, scenario_of
 from splitbrain.scenarios.reading.bundled_files import FILES
+from splitbrain.scenarios.reading.drawn_configurations import _ConfigurationSpace
 
 
 def test_change_to_a_bundled_scenarios_data_does_not_reach_the_next_reader():
@@ -29,3 +30,13 @@ def test_users_copy_of_a_search_has_its_drawn_values_tried_on_load(tmp_path):
     with pytest.raises(ScenarioError, match="sideways") as caught:
         load(copy)
     assert "checks" not in str(caught.value)  # which are right, although one has a name
+
+
+@pytest.mark.moderate
+def test_search_has_its_drawn_values_tried_on_load_only_with_other_settings(monkeypatch):
+    tried = []
+    monkeypatch.setattr(_ConfigurationSpace, "value_errors", lambda space: tried.append(1) or ())
+    scenario_of("fuzz-raft", {"mistake": "votes-twice"})
+    assert not tried
+    scenario_of("fuzz-raft", {"mistake": "votes-twice", "duration": "3s"})
+    assert tried
