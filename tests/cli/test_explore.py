@@ -78,7 +78,7 @@ def test_a_counterexample_is_printed_once_with_its_bounds(
     ]
     assert any(line.startswith("  bounds: nodes") for line in lines)
     assert "not explored: the scenario's faults" in done.stdout
-    assert "not explored: the check linearizable" in done.stdout
+    assert done.stdout.count("linearizable") == 1  # it was left out, which is said once
     assert "fingerprints" not in done.stdout
 
 
@@ -126,7 +126,7 @@ def test_verbose_prints_a_counterexample_step_by_step(splitbrain: Splitbrain, lo
         "       n2.holds: False → True",
     ]
     assert "not explored: the scenario's faults" in done.stdout
-    assert "not explored: the check linearizable" in done.stdout
+    assert done.stdout.count("linearizable") == 1  # it was left out, which is said once
 
 
 @pytest.mark.slow

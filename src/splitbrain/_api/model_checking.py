@@ -553,7 +553,7 @@ def _symmetric_nodes(model: Model) -> tuple[str, ...]:
 
 def _no_properties(name: str, omitted: Sequence[OmittedCheck]) -> str:
     lines = [f"{name} has no property that the model checker can check"]
-    lines += [f"not explored: the check {one.name}: {one.why}" for one in omitted]
+    lines += [f"not explored: {one.text}" for one in omitted]
     if (registered := registered_name(name)) in PROTOCOLS and is_protocol(name):
         stems = [path.stem for path in sorted(LIBRARY.glob("*.yaml"))]
         if examples := [

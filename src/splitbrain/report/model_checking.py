@@ -71,7 +71,7 @@ def brief_exploration(
     not_checked = [
         f"not checked: {name}: {why}" for name, why, needed in found.omitted if not needed
     ]
-    for text in (*not_checked, *found.notes, *(f"not explored: {what}" for what in left_out)):
+    for text in (*not_checked, *found.notes, *_unexplored(found, left_out)):
         yield from wrapped(text, "  ")
     for text in found.warnings:
         yield from wrapped(f"warning: {text}")
@@ -105,6 +105,12 @@ def _last_step_us(run: RunResult, path: Path) -> int:
     if script := run.scenario.written.get(SCRIPT):
         return parse_script(script).end_us - 2 * MOVE_US
     return len(path.steps) * MS
+
+
+def _unexplored(found: Exploration, left_out: Sequence[str]) -> list[str]:
+    """Return a line for each part that was left out. An omitted check has had its own."""
+    omitted = {check.text for check in found.omitted}
+    return [f"not explored: {what}" for what in left_out if what not in omitted]
 
 
 def _next_commands(run: RunResult, folder: str) -> Iterator[str]:
@@ -148,7 +154,7 @@ def exploration(
         yield from _path(name, found)
     yield ""
     yield from columns(_statistics(found))
-    for text in (*found.notes, *(f"not explored: {what}" for what in left_out)):
+    for text in (*found.notes, *_unexplored(found, left_out)):
         yield f"  {text}"
     if run is not None:
         yield from _next_commands(run, folder)

@@ -78,7 +78,7 @@ def with_checks(model: Model, scenario: Scenario) -> tuple[Model, list[str]]:
             found = _as_declared(found, spec)
         if isinstance(found, OmittedCheck):
             omitted.append(found)
-            notes.append(f"the check {found.name}: {found.why}")
+            notes.append(found.text)
             continue
         if spec.id == "atomic-commit" and has_liveness:
             notes.append(f"the liveness of the check {spec.id}: {_DEPENDS_ON_TIME}")
