@@ -15,9 +15,9 @@ from splitbrain.sim.validation import FieldError
 from splitbrain.views.sql.export import write
 from splitbrain.views.sql.query import ask
 from splitbrain.views.sql.value_encoding import cell
+from splitbrain.views.trace_lines import TraceLines
 from splitbrain.views.viewer.initial_state import StateReplayer, build_initial_states
 from splitbrain.views.viewer.run_loading import Source, source_of
-from splitbrain.views.viewer.trace_lines import TraceLines
 
 pytestmark = pytest.mark.moderate
 

@@ -20,9 +20,9 @@ from splitbrain.search.campaign.stored_failures import is_campaign_folder
 from splitbrain.search.shrinking.output import EXPLANATION, MINIMAL
 from splitbrain.sim.trace.validate import check_header
 from splitbrain.sim.validation import FieldError
+from splitbrain.views.trace_lines import TraceLines
 from splitbrain.views.viewer.initial_state import build_initial_states
 from splitbrain.views.viewer.run_loading import source_of
-from splitbrain.views.viewer.trace_lines import TraceLines
 
 _ALLOWED = "the folder of a failing run or campaign, or the output folder of `splitbrain shrink`"
 

@@ -7,9 +7,10 @@ traces, so both sources produce the same plot.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Iterable, Mapping, Sequence
 from dataclasses import dataclass, fields, is_dataclass
 from functools import cache, partial
+from itertools import chain
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -17,7 +18,6 @@ from splitbrain.report.run_timeline.record import RunRecord, record_run, record_
 from splitbrain.scenarios.runs.run_directory import read_result
 from splitbrain.sim.check.availability import ClientOperation, to_client_operations
 from splitbrain.sim.cluster.recorder import encode_json
-from splitbrain.sim.trace.compressed_events import PackedEvents
 from splitbrain.sim.trace.query import value_type_name
 from splitbrain.sim.trace.read import read_trace
 from splitbrain.sim.trace.replay import OperationReplay, TraceOperation
@@ -36,6 +36,7 @@ from splitbrain.views.plots.listed_operations import (
 from splitbrain.views.plots.recorded_events import RecordedEvents
 from splitbrain.views.plots.run_tables import ShownTable, table_of_result, table_of_run
 from splitbrain.views.stored_states import build_initial_states, read_initial_states
+from splitbrain.views.trace_lines import TraceLines
 from splitbrain.views.trace_observations import ObservationReader, TraceObservation
 
 if TYPE_CHECKING:
@@ -168,21 +169,10 @@ def find_trace(path: Path) -> Path:
     raise PlotError(f"{path}: no trace.jsonl.gz in this folder; expected a run folder")
 
 
-class _TraceLines:
-    """A trace's lines, header first, in the compact JSON that a `RunRecord` searches.
-
-    They stay compressed, because a million events would take gigabytes once decoded.
-    """
-
-    def __init__(self, trace: Trace) -> None:
-        self._header = encode_json(trace.header)
-        self._events = PackedEvents()
-        for event in trace.events:
-            self._events.append(encode_json(event) + b"\n")
-
-    def __iter__(self) -> Iterator[bytes]:
-        yield self._header
-        yield from self._events.iter_lines()
+def _compact_lines(trace: Trace) -> TraceLines:
+    """Return a trace's lines, header first, in the compact JSON that a `RunRecord` searches."""
+    values = chain([trace.header], trace.events)
+    return TraceLines.joined(encode_json(value) + b"\n" for value in values)
 
 
 def read_from_trace(path: Path) -> RunSource:
@@ -195,11 +185,12 @@ def read_from_trace(path: Path) -> RunSource:
     last_us = trace.events[-1]["t"] if trace.events else 0
     end_us = last_us if trace.end_us is None else trace.end_us
     states = read_initial_states(path.parent, trace.digest) or build_initial_states(header)
-    record = record_trace(_TraceLines(trace), end_us, result, states)
+    record = record_trace(_compact_lines(trace), end_us, result, states)
 
     detectors = detectors_in_header(header)
     thresholds = estimator_thresholds(detectors)
-    for start in (event for event in trace.events if event["kind"] == "start"):
+    candidates = record.events_with(b'"kind":"start"')
+    for start in (event for event in candidates if event["kind"] == "start"):
         for name, threshold in recorded_thresholds(start).items():
             thresholds.setdefault(name, threshold)
     if not detectors and "phi" in thresholds:  # the default, which a header does not list

@@ -22,11 +22,11 @@ from splitbrain.views.sql.tables import (
     definition,
 )
 from splitbrain.views.sql.value_encoding import Cell, cell
+from splitbrain.views.trace_lines import TraceLines
 from splitbrain.views.viewer.event_columns import class_of
 from splitbrain.views.viewer.initial_state import build_initial_states
 from splitbrain.views.viewer.operations_and_faults import OperationAndFaultCollector
 from splitbrain.views.viewer.run_loading import Source
-from splitbrain.views.viewer.trace_lines import TraceLines
 
 Report = Callable[[int, int], None]
 _BATCH_SIZE = 2_000

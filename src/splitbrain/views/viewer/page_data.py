@@ -27,6 +27,7 @@ from splitbrain.views.diagram_labels import ANSWER_WORDS, LOSS_WORDS, STATE_LABE
 from splitbrain.views.lane_states import lane_states
 from splitbrain.views.message_colours import message_colours
 from splitbrain.views.shown_facts import shown_facts
+from splitbrain.views.trace_lines import TraceLines
 from splitbrain.views.viewer.chart_series import LIFECYCLE_KINDS, SeriesCollector
 from splitbrain.views.viewer.detector_comparison import detector_comparison
 from splitbrain.views.viewer.event_columns import OBSERVES, REPLIES, Columns, Line, event_flags
@@ -39,7 +40,6 @@ from splitbrain.views.viewer.network import network_data
 from splitbrain.views.viewer.operations_and_faults import OperationAndFaultCollector
 from splitbrain.views.viewer.run_loading import AnyRun, Source, source_of
 from splitbrain.views.viewer.subject import subject_data
-from splitbrain.views.viewer.trace_lines import TraceLines
 from splitbrain.views.viewer.trace_window import end_of, select_window
 from splitbrain.views.viewer.transaction_table import transaction_table
 

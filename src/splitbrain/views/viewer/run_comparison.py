@@ -9,9 +9,9 @@ from typing import Any
 from splitbrain.sim.trace.compressed_events import PackedEvents
 from splitbrain.sim.trace.diff import MISSING, Difference, diff, json_differences
 from splitbrain.sim.trace.read import Trace
+from splitbrain.views.trace_lines import TraceLines
 from splitbrain.views.viewer.page_data import page_data
 from splitbrain.views.viewer.run_loading import AnyRun, Source, source_of
-from splitbrain.views.viewer.trace_lines import TraceLines
 from splitbrain.views.viewer.trace_window import end_of
 
 MAX_DIFFERENCES = 60

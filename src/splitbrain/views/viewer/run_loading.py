@@ -24,8 +24,8 @@ from splitbrain.scenarios.runs.trace_header import header
 from splitbrain.sim.cluster.recorder import Recorder, encode_json
 from splitbrain.sim.trace.read import read_trace
 from splitbrain.sim.validation import FieldError
+from splitbrain.views.trace_lines import TraceLines
 from splitbrain.views.viewer.initial_state import read_initial_states
-from splitbrain.views.viewer.trace_lines import TraceLines
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.runs.result import RunResult

@@ -15,7 +15,7 @@ from typing import Any, NamedTuple
 
 import msgspec
 
-from splitbrain.views.viewer.trace_lines import TraceLines
+from splitbrain.views.trace_lines import TraceLines
 
 MAX_PAGE_EVENTS = 200_000
 """Maximum number of events in a viewer page, unless a time window is given explicitly."""

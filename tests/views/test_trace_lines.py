@@ -6,8 +6,8 @@ import tracemalloc
 
 import pytest
 
-from splitbrain.views.viewer import trace_lines
-from splitbrain.views.viewer.trace_lines import TraceLines
+from splitbrain.views import trace_lines
+from splitbrain.views.trace_lines import TraceLines
 
 pytestmark = pytest.mark.moderate
 
