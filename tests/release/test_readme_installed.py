@@ -79,9 +79,12 @@ def test_readme_examples_run(installer, source, extras, tmp_path, tmp_path_facto
                 line += " commit --quick"
             print("$", line)
             done = run("sh", "-c", line, cwd=folder, **variables)
-            if "--plot" in line and "plot" not in extras:
+            only_plots = line.startswith("splitbrain plot")
+            if (only_plots or "--plot" in line) and "plot" not in extras:
                 assert done.returncode == 2, done.stdout + done.stderr
                 assert "install the extra 'plot'" in done.stderr
+                if only_plots:
+                    continue
                 done = run("sh", "-c", re.sub(r" --plot \S+", "", line), cwd=folder, **variables)
             code = re.search(r"# exit (\d)", line)
             assert done.returncode == int(code[1] if code else 0), done.stdout + done.stderr
