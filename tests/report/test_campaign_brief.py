@@ -121,6 +121,13 @@ def test_the_rarest_faults_are_counted_together():
     assert "under 9 crashes, 8 partitions, 7 pauses and 3 other faults" in text_of(summary)
 
 
+def test_crash_that_waits_for_an_event_counts_as_a_crash():
+    crashes = [{"at": "1s", "for": "1s", "crash": "n1"}]
+    crashes.append({"at": "3s", "after": {"receives": "Heartbeat"}, "crash": "n2"})
+    scenario = {"protocol": "heartbeat", "nodes": 3, "faults": crashes, "checks": "auto"}
+    assert "under 2 crashes" in text_of(sb.campaign(scenario, seeds=1).summary)
+
+
 def test_fewer_families_of_faults_are_named_if_the_line_would_wrap():
     summary = dict(sb.campaign("two-phase-transfers", seeds=1).summary)
     summary["evaluated"] = {"atomic-commit": {"decisions": 5000}}

@@ -45,6 +45,7 @@ from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.nemesis_auto.small_clusters import describe_sizes
 from splitbrain.scenarios.reading.draw_syntax import SMALL_CLUSTERS
 from splitbrain.scenarios.reading.environments import describe_environment
+from splitbrain.search.campaign.coverage import fault_family
 
 Summary = Mapping[str, Any]
 _MAX_NAMES = 6
@@ -294,7 +295,7 @@ def _effective_faults(counts_by_kind: Mapping[str, Mapping[str, int]], limit: in
     families = Counter[str]()
     for kind, counts in counts_by_kind.items():
         # The summary's key "bit" counts the faults that took effect.
-        families[kind.partition(":")[0]] += counts["bit"]
+        families[fault_family(kind)] += counts["bit"]
     ranked = [(family, count) for family, count in families.most_common() if count > 0]
     named = ranked if len(ranked) <= limit + 1 else ranked[:limit]
     if families["crash"] and "crash" not in dict(named):

@@ -20,6 +20,7 @@ from splitbrain.scenarios.model import has_auto
 from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.reading.draw_syntax import parse_draw
 from splitbrain.scenarios.traffic.workload import operations_of
+from splitbrain.search.campaign.coverage import fault_family
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.model import Scenario
@@ -46,7 +47,7 @@ def unvaried_settings(scenario: Scenario, summary: Mapping[str, Any]) -> dict[st
     coverage = summary["coverage"]
     dimensions = parse_draw(scenario.raw.get("draw")).values()
     drawn = {path.partition(".")[0] for dimension in dimensions for path in dimension.paths}
-    faults = {kind.partition(":")[0] for kind in coverage["faults"]}
+    faults = set(map(fault_family, coverage["faults"]))
     faults.update(summary.get("auto_nemesis", {}).get("faults", ()))
     handled = {name.rpartition(".")[2] for name in coverage["handled"]}
 
