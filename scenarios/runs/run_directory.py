@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain._runtime import shell
 from splitbrain._runtime.hash_seed import pin_hash_seed
-from splitbrain.sim.trace.read import Trace, read_trace
+from splitbrain.sim.trace.read import Trace, TraceError, read_header, read_trace
 from splitbrain.sim.validation import FieldError, did_you_mean
 
 if TYPE_CHECKING:
@@ -157,6 +157,14 @@ def read_run(path: Path) -> StoredRun:
     stored = StoredRun(file, read_trace(file), read_result(file.parent))
     pin_hash_seed((stored.result or {}).get("hash_seed"))
     return stored
+
+
+def is_explored(folder: Path) -> bool:
+    """Return whether a folder holds the model checker's own steps. Only a trace always says so."""
+    try:
+        return read_header(folder / TRACE).get("on") == "explorer"
+    except TraceError:  # such as a run without a trace
+        return False
 
 
 def describe_unscripted(folder: object) -> str:

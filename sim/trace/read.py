@@ -102,6 +102,12 @@ def iter_events(path: PathLike) -> Iterator[Event]:
         yield from _Reader(_iter_file_lines(file), printable_path(path)).iter_events()
 
 
+def read_header(path: PathLike) -> dict[str, Any]:
+    """Read only the header of a trace file; raise TraceError if that is missing or invalid."""
+    with _open_trace_file(path) as file:
+        return _Reader(_iter_file_lines(file), printable_path(path)).read_header()
+
+
 def iter_raw_lines(path: PathLike) -> Iterator[bytes]:
     """Stream the raw lines of a trace file; raise TraceError if it cannot be read."""
     with _open_trace_file(path) as file:
@@ -201,7 +207,7 @@ class _Reader:
         lines: list[bytes] = []
         packed = PackedEvents()
         try:
-            header = self._read_header()
+            header = self.read_header()
             for event in self._read_events():
                 lines.append(self._last_event_line)
                 if not packed:
@@ -218,7 +224,7 @@ class _Reader:
     def iter_events(self) -> Iterator[Event]:
         """Validate the header, then yield each event as it is read."""
         try:
-            self._read_header()
+            self.read_header()
             yield from self._read_events()
         except TraceError as error:
             raise error.with_location(self._line, self._path) from None
@@ -231,7 +237,8 @@ class _Reader:
             self._line -= 1
         return line
 
-    def _read_header(self) -> dict[str, Any]:
+    def read_header(self) -> dict[str, Any]:
+        """Read and validate the first line."""
         line = self._next_line()
         if line is None:
             allowed = "a header, events and an end line"
