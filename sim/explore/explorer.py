@@ -7,6 +7,7 @@ from dataclasses import replace
 from typing import Literal, get_args
 
 from splitbrain._runtime.gc_tuning import rare_gc
+from splitbrain._runtime.text import pluralize
 from splitbrain._user_warnings import warn_user
 from splitbrain.sim.check.result import Result
 from splitbrain.sim.explore.counterexample_paths import (
@@ -322,7 +323,7 @@ class _Run:
             if prop.kind in ("sometimes", "witness"):
                 return verdict_for_reached_goal(len(path.steps))
             rule = (discovery.rule or obligation_of(prop))._replace(title=prop.name)
-            detail = f"{discovery.why}, after {len(path.steps)} steps"
+            detail = f"{discovery.why}, after {pluralize(len(path.steps), 'step')}"
             return verdict_for_counterexample(rule, detail, path, 0 if discovery.rule else count)
         if self.reduction and not prop.stable and search.exhausted:
             return verdict_when_unsupported(

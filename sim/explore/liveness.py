@@ -15,6 +15,7 @@ from dataclasses import dataclass, field
 from itertools import pairwise
 from typing import Any
 
+from splitbrain._runtime.text import pluralize
 from splitbrain.protocols.step import Fire
 from splitbrain.sim.check.evidence import Evidence
 from splitbrain.sim.check.predicates import evaluate_predicate
@@ -54,7 +55,7 @@ def check_liveness(space: StateSpace, one: Property) -> tuple[Result, Path | Non
     count = len(graph.codes) + len(graph.satisfying)
     if graph.ends is not None:
         path = path_from_encoded_states(space, _path_to(graph, graph.ends))
-        why = f"an execution ends after {len(path.steps)} steps without satisfying it"
+        why = f"an execution ends after {pluralize(len(path.steps), 'step')} without satisfying it"
         return verdict_for_counterexample(rule, why, path, count), path
     for component in _strongly_connected_components(graph):
         if _has_cycle(graph, component, fair=one.fair):

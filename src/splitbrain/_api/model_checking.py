@@ -62,8 +62,8 @@ Invariant = str | Callable[[State], object] | Property
 
 _EARLY_TIMER = (
     "but only after a timer that may have fired early. If safety needs no timing, declare "
-    "@sb.assumes(early_timers=True), or set assumptions.early_timers. For a lease, use `splitbrain "
-    "fuzz`, which keeps time"
+    "@sb.assumes(early_timers=True), or write that under a scenario's `assumptions`. For a lease, "
+    "use `splitbrain fuzz`, which keeps time"
 )
 _PROTOCOL_OVERRIDES = frozenset({"nodes", "mistake"})  # the others need a scenario
 

@@ -59,7 +59,8 @@ def command(run: Path, mermaid: bool, as_json: bool) -> None:
             kinds = complete_explanations(run, kinds, note)
         why = next((one.explanation for one in kinds if one.explanation), None)
     if why is None:
-        hint = f"this {'run' if kinds is None else 'campaign'} violated no check"
+        subject = "run" if kinds is None else "campaign"
+        hint = f"this {subject} violated no check when it was recorded"
         raise FieldError(str(run), "a failing run", hint=f"{hint}, so there is nothing to explain")
     data: dict[str, Any] = {"schema": SCHEMA, "explanation": why.to_json()}
     if kinds is None:

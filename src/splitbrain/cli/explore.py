@@ -284,6 +284,8 @@ def _hit_a_budget(found: Exploration, given: dict[str, Any]) -> bool:
     """Return whether an exhaustive search ran out of time or states."""
     if found.exhausted or found.interrupted or found.verdict.verdict == "violated":
         return False
+    if any(found.results[name].verdict == "unknown" for name in found.paths):
+        return False  # it stopped at a counterexample that may need an early timer
     return given["strategy"] not in ("walk", "pct") and found.depth != given["depth"]
 
 

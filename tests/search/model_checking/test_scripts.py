@@ -1,5 +1,7 @@
 """The simulator confirms a counterexample, unless no script can stand for it."""
 
+import json
+
 import pytest
 from click.testing import CliRunner
 
@@ -44,6 +46,9 @@ def test_script_of_a_seeded_bug_passes_without_that_bug(name, options):
 def test_counterexample_without_a_script_is_only_replayed(tmp_path):
     result = explored(checks=[], invariants=[hears_in_order], out=tmp_path / "found")
     assert result.run.on == "explorer"
+    stored = json.loads((result.folder / "result.json").read_text(encoding="utf-8"))
+    del stored["on"]  # which 2.0 wrote only in the trace
+    (result.folder / "result.json").write_text(json.dumps(stored), encoding="utf-8")
     for source in (result.run, result.folder):
         with pytest.raises(sb.ArgumentError, match="only `splitbrain replay"):
             sb.shrink(source)
@@ -66,3 +71,9 @@ def test_timeout_convicts_only_if_it_may_be_early_or_is_on_time(name, verdict):
     result = sb.explore(f"{OWN}:{name}", nodes=2, timeouts=1)
     assert result.verdict == verdict
     assert ("may have fired early" in result.verdict.why) == (verdict == "unknown")
+
+
+def test_search_that_stopped_at_an_early_timer_is_not_called_too_large():
+    done = CliRunner().invoke(main, ["explore", f"{OWN}:Lease", "--nodes", "2"])
+    assert done.exit_code == 4 and "fired early" in " ".join(done.stdout.split())
+    assert "to complete the search" not in done.stdout

@@ -44,6 +44,12 @@ def test_campaign_that_failed_is_drawn_as_its_counterexample(tmp_path):
     assert sb.plot(campaign, out=tmp_path / "found.svg").kind == "table"
 
 
+def test_campaign_without_a_table_is_refused_with_the_files_to_plot(tmp_path):
+    sb.campaign("gossip", seeds=1, out=tmp_path / "held", nodes=3, faults=[])
+    with pytest.raises(sb.ArgumentError, match=r"stores no table of rounds.*failures"):
+        sb.plot(tmp_path / "held", kind="table")
+
+
 def test_run_without_a_table_is_refused_with_another_kind():
     with pytest.raises(PlotError, match=r"no table of rounds.*spacetime"):
         sb.figure(sb.run("gossip", duration="3s", faults=[]), "table")
