@@ -38,12 +38,12 @@ _CONTRACT = (
     "value_class",
     "values",
 )
-_OURS = (
+_OURS = {
     *(_ROOT / name for name in ("sim", "scenarios", "grpc_demo")),
     *(path for path in _PACKAGE.iterdir() if path.name != "protocols"),
     *(_ROOT / "protocols" / f"{name}.py" for name in _CONTRACT),
     Path(sysconfig.get_path("stdlib")),
-)
+}
 _ADVICE = "_splitbrain_advice"
 _CALLERS_OF_CALLBACKS: set[CodeType] = set()
 
@@ -154,7 +154,8 @@ def is_user_code(filename: str) -> bool:
     # _ROOT may be inside site-packages, or be a checkout that contains a virtual environment.
     parts = (path.relative_to(_ROOT) if path.is_relative_to(_ROOT) else path).parts
     installed = "site-packages" in parts or "dist-packages" in parts
-    return not (installed or filename.startswith("<") or any(map(path.is_relative_to, _OURS)))
+    is_ours = not _OURS.isdisjoint((path, *path.parents))
+    return not (installed or is_ours or filename.startswith("<"))
 
 
 def library_lines(stack: TracebackType | None) -> list[SourceLine]:
