@@ -73,6 +73,13 @@ def test_workers_are_forked_before_a_class_is_loaded_and_import_it_from_its_fold
     assert "settings.txt" in (tmp_path / "out/inputs.json").read_text()
 
 
+def test_worker_of_a_program_that_passes_does_not_load_the_explainer(tmp_path: Path) -> None:
+    with start(tmp_path, SCRIPT, "--num-seeds", "4", PYTHONPROFILEIMPORTTIME="1") as command:
+        _, imports = command.communicate()
+    assert "splitbrain.search.campaign.seed_job" in imports
+    assert "splitbrain.report.explanation.explainer" not in imports
+
+
 @pytest.mark.parametrize("scenario", [SCRIPT, OWN_PROTOCOL], ids=["forked", "spawned"])
 def test_a_campaign_survives_a_killed_worker_and_ctrl_c(tmp_path: Path, scenario: str) -> None:
     rows = tmp_path / "out/seeds.jsonl"
