@@ -184,6 +184,21 @@ def test_full_link_to_a_follower_that_is_stuck_is_named():
     assert run(topology=behind_link("1Mbit/s"), **sections).passed
 
 
+@pytest.mark.slow
+def test_advice_for_a_follower_behind_a_full_link_gives_more_time_but_no_more_load():
+    sections = {
+        "parameters": {"snapshot_every": 20},
+        "link": {"latency": "1ms"},
+        "topology": behind_link("20kbit/s"),
+        "traffic": {"clients": 3, "think": "10ms", "keys": 1000, "client": {"timeout": "500ms"}},
+        "faults": [],
+        "duration": "8s",
+    }
+    (problem,) = run(**sections).problems
+    assert problem.remedy.keys() == {"duration", "traffic.until"}
+    assert problem.remedy["traffic.until"] == "8s"
+
+
 @sb.process(clock=True)
 class HalfCommits(RaftServer):
     """A follower keeps advancing, but commits only half of what its leader has committed."""
