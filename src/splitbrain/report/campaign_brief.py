@@ -45,7 +45,7 @@ from splitbrain.scenarios.model import Scenario
 from splitbrain.scenarios.nemesis_auto.small_clusters import describe_sizes
 from splitbrain.scenarios.reading.draw_syntax import SMALL_CLUSTERS
 from splitbrain.scenarios.reading.environments import describe_environment
-from splitbrain.search.campaign.coverage import fault_family
+from splitbrain.sim.faults.faults import fault_family
 
 Summary = Mapping[str, Any]
 _MAX_NAMES = 6

@@ -25,7 +25,6 @@ import msgspec
 from splitbrain.protocols.canonical import to_json_data
 from splitbrain.protocols.machines import is_read_only
 from splitbrain.protocols.machines.kv import Append, Cas, Get, Put
-from splitbrain.report.run_timeline.record import record_run
 from splitbrain.scenarios.checks.consensus.run_facts import facts_of
 from splitbrain.scenarios.checks.inputs.failed_operations import has_succeeded
 from splitbrain.scenarios.checks.stores.histories import operations_of
@@ -62,13 +61,6 @@ class LostWrites(NamedTuple):
 
 def find_lost_writes(run: RunResult) -> LostWrites:
     """Return the acknowledged writes that are provably lost at the end of a run."""
-    known: dict[Any, LostWrites] = record_run(run).known
-    if LostWrites not in known:  # the search reads the whole trace, and a report asks twice
-        known[LostWrites] = _search(run)
-    return known[LostWrites]
-
-
-def _search(run: RunResult) -> LostWrites:
     calls = operations_of(run)
     traffic = run.scenario.traffic
     reads = traffic.initial_machine().reads if isinstance(traffic, Traffic) else ()

@@ -341,12 +341,6 @@ def fault_kind(fault: f.Fault) -> str:
     return name
 
 
-def fault_family(kind: str) -> str:
-    """Return the fault's name in a `fault_kind`, without its shape and its trigger."""
-    name, *_ = kind.replace(":", " ").split()
-    return name
-
-
 def single_effects(kinds: Iterable[str]) -> list[str]:
     """Split each kind such as ``link:loss+delay`` into ``link:loss`` and ``link:delay``."""
     found: list[str] = []

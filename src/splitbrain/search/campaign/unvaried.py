@@ -20,7 +20,7 @@ from splitbrain.scenarios.model import has_auto
 from splitbrain.scenarios.process.class_under_test import under_test
 from splitbrain.scenarios.reading.draw_syntax import parse_draw
 from splitbrain.scenarios.traffic.workload import operations_of
-from splitbrain.search.campaign.coverage import fault_family
+from splitbrain.sim.faults.faults import fault_family
 
 if TYPE_CHECKING:
     from splitbrain.scenarios.model import Scenario
