@@ -69,8 +69,10 @@ def guests_of(cls):
 
 @pytest.mark.parametrize("cls", [LapsesByTimer, LapsesByConstant, LapsesByParameter])
 def test_a_state_machine_finds_a_bug_that_needs_a_long_time(cls):
+    # The parameter's 26 hours are drawn only after a shorter wait has shown that the nodes idle.
+    # That usually takes tens of examples, and with some seeds over 500.
     with pytest.raises(AssertionError):
-        run_state_machine_as_test(guests_of(cls), settings=settings(SEARCH, max_examples=500))
+        run_state_machine_as_test(guests_of(cls), settings=settings(SEARCH, max_examples=2000))
 
 
 def test_a_state_machine_passes_the_correct_class():
