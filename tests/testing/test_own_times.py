@@ -1,7 +1,7 @@
 """Hypothesis's scenarios and state machines wait for a class's own times, as a campaign does."""
 
 import pytest
-from hypothesis import HealthCheck, Phase, given, settings
+from hypothesis import HealthCheck, Phase, given, seed, settings
 from hypothesis import strategies as st
 from hypothesis.stateful import invariant, rule, run_state_machine_as_test
 
@@ -70,9 +70,10 @@ def guests_of(cls):
 @pytest.mark.parametrize("cls", [LapsesByTimer, LapsesByConstant, LapsesByParameter])
 def test_a_state_machine_finds_a_bug_that_needs_a_long_time(cls):
     # The parameter's 26 hours are drawn only after a shorter wait has shown that the nodes idle.
-    # That usually takes tens of examples, and with some seeds over 500.
+    # That takes tens of examples with most seeds, such as this one, and hundreds with some.
+    machine = seed(1)(guests_of(cls))
     with pytest.raises(AssertionError):
-        run_state_machine_as_test(guests_of(cls), settings=settings(SEARCH, max_examples=2000))
+        run_state_machine_as_test(machine, settings=settings(SEARCH, max_examples=2000))
 
 
 def test_a_state_machine_passes_the_correct_class():
