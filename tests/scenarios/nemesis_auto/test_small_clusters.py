@@ -3,7 +3,7 @@
 from pathlib import Path
 
 import pytest
-from hypothesis import given, settings
+from hypothesis import find, given, settings
 
 import splitbrain as sb
 from splitbrain.protocols.commit.two_phase import TwoPhaseCommit
@@ -110,18 +110,22 @@ def test_option_of_a_check_keeps_the_small_clusters():
 
 @pytest.mark.parametrize("search", ["fuzz-gossip", "fuzz-2pc", "fuzz-heartbeat"])
 def test_property_test_gets_no_small_cluster_unless_it_asks(search):
-    def sizes(**keys):
-        found = set()
+    generating = settings(database=None, derandomize=True, phases=["generate"])
+    sizes = set()
 
-        @settings(max_examples=60, database=None, derandomize=True, phases=["generate"])
-        @given(scenarios(search, **keys))
-        def collect(example):
-            found.add(example["nodes"])
+    @settings(generating, max_examples=60)
+    @given(scenarios(search))
+    def collect(example):
+        sizes.add(example["nodes"])
 
-        collect()
-        return found
-
-    assert min(sizes()) > min(sizes(draw__small_clusters=True))
+    collect()
+    # Only one example in thirty has a single node, so search until there is one.
+    smaller = find(
+        scenarios(search, draw__small_clusters=True),
+        lambda example: example["nodes"] < min(sizes),
+        settings=settings(generating, max_examples=1000),
+    )
+    assert smaller["nodes"] in (1, 2)
 
 
 @pytest.mark.splitbrain(seeds=[TWO_NODES])
