@@ -160,7 +160,8 @@ def read_run(path: Path) -> StoredRun:
 
 
 def is_explored(folder: Path) -> bool:
-    """Return whether a folder holds the model checker's own steps. Only a trace always says so."""
+    """Return whether a folder holds a model checker's counterexample that has no script."""
+    # Read the trace, because an older `result.json` does not say where the run came from.
     try:
         return read_header(folder / TRACE).get("on") == "explorer"
     except TraceError:  # such as a run without a trace

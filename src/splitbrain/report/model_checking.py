@@ -108,7 +108,7 @@ def _last_step_us(run: RunResult, path: Path) -> int:
 
 
 def _unexplored(found: Exploration, left_out: Sequence[str]) -> list[str]:
-    """Return a line for each part that was left out. An omitted check has had its own."""
+    """List what the model left out, except the omitted checks, which the report lists earlier."""
     omitted = {check.text for check in found.omitted}
     return [f"not explored: {what}" for what in left_out if what not in omitted]
 
