@@ -24,6 +24,8 @@ _ALWAYS_EAGER = (
     "splitbrain.protocols",  # a handler must not import, and the decoder reads these modules' names
     "splitbrain.examples",
     "splitbrain._runtime",  # the watchdog acts in signal handlers
+    "splitbrain.search.campaign.crash_report",  # and so do this module and the next
+    "splitbrain.sim.cluster.interrupt_location",
     "splitbrain.grpc_demo",  # an import would stall a real node's threads
 )
 

@@ -80,6 +80,7 @@ def test_worker_of_a_program_that_passes_does_not_load_the_explainer(tmp_path: P
     assert "splitbrain.report.explanation.explainer" not in imports
 
 
+@pytest.mark.timeout(120)  # a campaign that does not survive may hang
 @pytest.mark.parametrize("scenario", [SCRIPT, OWN_PROTOCOL], ids=["forked", "spawned"])
 def test_a_campaign_survives_a_killed_worker_and_ctrl_c(tmp_path: Path, scenario: str) -> None:
     rows = tmp_path / "out/seeds.jsonl"

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import signal
+import subprocess
 import sys
 import tempfile
 import threading
@@ -197,3 +198,33 @@ def test_ctrl_c_reports_the_locations_of_running_seeds(
     notes += interrupted(unlucky, tmp_path / "alone", InlinePool())
     assert all(" was at t = 1ms, node n1, at " in note for note in notes)
     assert all(note.endswith(", in loops") for note in notes)
+
+
+TERMINATED_WORKER = """
+import signal, sys
+from splitbrain.search.campaign.crash_report import _file
+
+_file(sys.argv[1])
+if sys.argv[2] == "while it creates a node":
+    from splitbrain.sim.cluster.node import Node
+    self = Node.__new__(Node)
+
+class Spy:
+    def find_spec(name, path, target=None):
+        print("imported", name, flush=True)
+
+sys.meta_path.insert(0, Spy)
+try:
+    signal.raise_signal(signal.SIGTERM)
+except Exception:
+    pass  # as the executor does, which would then wait for this worker for ever
+print("survived")
+"""
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="its workers leave no reports")
+@pytest.mark.parametrize("moment", ["between seeds", "while it creates a node"])
+def test_terminated_worker_ends_and_imports_nothing(tmp_path: Path, moment: str) -> None:
+    command = [sys.executable, "-c", TERMINATED_WORKER, tmp_path, moment]
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert (done.returncode, done.stdout, done.stderr) == (1, "", "")

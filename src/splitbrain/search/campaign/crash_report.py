@@ -65,12 +65,15 @@ def _file(folder: str) -> int | None:
     except OSError:
         _worker_lifetime.enter_context(kill_on_hang(sys.__stderr__ or sys.stderr))
         return None
-    file.write(b" " * 20 + b"\n")
+    start = file.write(b" " * 20 + b"\n")
 
     def interrupted(number: int, frame: FrameType | None) -> None:
-        if where := describe_frame_location(frame):
-            file.write(f"{_AT}{where}".encode())
-        os._exit(1)
+        # The pool and its executor both send SIGTERM, so this may run again before it has ended.
+        try:
+            if where := describe_frame_location(frame):
+                os.pwrite(file.fileno(), f"{_AT}{where}".encode(), start)
+        finally:
+            os._exit(1)  # also if the signal came while a node was only half created
 
     if threading.current_thread() is threading.main_thread():
         signal.signal(signal.SIGTERM, interrupted)
