@@ -6,6 +6,7 @@ import os
 import signal
 import time
 from dataclasses import dataclass
+from multiprocessing.connection import Connection
 from pathlib import Path
 
 
@@ -51,3 +52,29 @@ class Logged:
         time.sleep(self.takes_s)  # real time: a worker has to be killed while it works
         (self.marks / f"{key}-{os.getpid()}-{time.monotonic_ns()}").touch()
         return squared(key)
+
+
+def dies_beside_a_deaf_worker(marks: Path, key: int) -> dict[str, int]:
+    """The first time, key 0 hangs and ignores SIGTERM, and key 1 then kills the other worker."""
+    mark = marks / str(key)
+    if key > 1 or mark.exists():
+        return squared(key)
+    if key == 0:
+        signal.signal(signal.SIGTERM, signal.SIG_IGN)
+    mark.touch()
+    while key == 0 or not (marks / "0").exists():
+        time.sleep(0.01)
+    os._exit(1)
+
+
+def dies_while_it_replies(marks: Path, key: int) -> dict[str, int]:
+    """The first time, key 1 ends its worker when half of its result is in the pipe."""
+
+    def send_half(connection: Connection, data: bytes) -> None:
+        os.write(connection.fileno(), data[: len(data) // 2])
+        os._exit(1)
+
+    if key == 1 and not (marks / "1").exists():
+        (marks / "1").touch()
+        Connection._send = send_half
+    return squared(key)

@@ -9,6 +9,7 @@ import subprocess
 import sys
 import time
 from concurrent.futures.process import _ThreadWakeup
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -16,7 +17,14 @@ import pytest
 from splitbrain.sim.campaign.pools import ProcessPool
 from splitbrain.sim.campaign.scheduler import ChunkScheduler, Outcome
 from tests.interpreters import ROOT
-from tests.sim.campaign.jobs import Deadly, Logged, refuses, squared
+from tests.sim.campaign.jobs import (
+    Deadly,
+    Logged,
+    dies_beside_a_deaf_worker,
+    dies_while_it_replies,
+    refuses,
+    squared,
+)
 
 
 @pytest.mark.slow
@@ -42,6 +50,23 @@ def test_killed_worker_loses_no_results_and_fatal_key_is_reported(tmp_path: Path
     pool.close()
     assert sorted(o.key for o in always) == [0, 1, 2, 3]
     assert [o.key for o in always if o.dead] == [2]
+
+
+@pytest.mark.slow
+@pytest.mark.timeout(120)  # the defect is a hang
+@pytest.mark.skipif(sys.platform == "win32", reason="its signals and pipes work differently")
+@pytest.mark.parametrize("job", [dies_beside_a_deaf_worker, dies_while_it_replies])
+def test_death_that_blocks_the_executor_loses_no_results(tmp_path: Path, job) -> None:
+    others = multiprocessing.active_children()
+    pool = ProcessPool(2)
+    try:
+        scheduler = ChunkScheduler(partial(job, tmp_path), range(8), pool, chunk=1)
+        found = sorted(scheduler.run_and_yield_outcomes(), key=lambda outcome: outcome.key)
+    finally:
+        pool.close(kill=True)
+    assert (tmp_path / "1").exists()
+    assert found == [Outcome(key, squared(key)) for key in range(8)]
+    assert not [child for child in multiprocessing.active_children() if child not in others]
 
 
 @pytest.mark.slow
