@@ -51,12 +51,15 @@ class State:
 
     def __getitem__(self, node: NodeId) -> Any:
         """Return a node's process, or None while the node is down."""
-        local_id = self._local_ids[self._space.names.index(node)]
-        return self._space.locals.ghosts[local_id]  # the process object of that local state
+        return self._space.locals.ghosts[self._local_id(node)]  # that local state's process object
 
     def _local_state(self, node: NodeId) -> LocalState:
-        local_id = self._local_ids[self._space.names.index(node)]
-        return self._space.locals.known[local_id]
+        return self._space.locals.known[self._local_id(node)]
+
+    def _local_id(self, node: NodeId) -> int:
+        if node in self.hidden:
+            raise KeyError(node)  # as in a simulated run, which has no such node
+        return self._local_ids[self._space.names.index(node)]
 
     def _read_environment(self) -> Environment:
         """Return the state's environment, and note that the predicate depends on it."""

@@ -76,3 +76,18 @@ def test_an_invariant_of_a_scenario_sees_no_clients_as_in_a_simulation():
     result = sb.explore(scenario, clients=1, timeouts=1)
     assert "the predicate is false" in result.verdict.why
     assert "the predicate is false" in result.run.verdict.why
+
+
+def reads_client(state):
+    return state["c1"] is not None
+
+
+def reads_disk_of_client(state):
+    return state.durable("c1") is not None
+
+
+@pytest.mark.parametrize("invariant", [reads_client, reads_disk_of_client])
+def test_an_invariant_of_a_scenario_cannot_name_a_client_as_in_a_simulation(invariant):
+    scenario = sb.load("hunt-bare-raft", nodes=1, checks=[{"always": {"that": invariant}}])
+    with pytest.raises(KeyError, match="c1"):
+        sb.explore(scenario, clients=1, timeouts=0)
