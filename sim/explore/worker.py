@@ -9,6 +9,7 @@ from multiprocessing.connection import Connection
 from queue import Empty
 from typing import Any
 
+from splitbrain._runtime.error_attribution import keep_location
 from splitbrain._runtime.gc_tuning import rare_gc
 from splitbrain._runtime.watchdog import start_watchdog
 from splitbrain.sim.explore.property_checker import Gap
@@ -139,6 +140,7 @@ def run_worker(
     except EOFError, BrokenPipeError:  # the parent has exited
         pass
     except (Exception, Untracked) as error:
+        keep_location(error)
         pipe.send(error)
     for inbox in inboxes:
         inbox.cancel_join_thread()

@@ -10,6 +10,7 @@ from unittest.mock import ANY
 
 import pytest
 
+from splitbrain.sim.explore import parallel
 from tests.cli.conftest import Splitbrain
 from tests.cli.explored_module import MODULE
 
@@ -236,6 +237,20 @@ def test_a_handler_exception_is_attributed_to_the_protocol(
     done = splitbrain("explore", lock, "--invariant", "angry_lock:always_true")
     assert done.exit_code == 3
     assert "RuntimeError: oh" in done.stderr
+    assert "This is a bug in the protocol or in a check." in done.stderr
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="it cannot fork workers")
+@pytest.mark.parametrize("workers", ["1", "2"])
+def test_an_exception_of_an_invariant_is_attributed_to_its_line(
+    splitbrain: Splitbrain, lock: Path, monkeypatch: pytest.MonkeyPatch, workers: str
+) -> None:
+    monkeypatch.setattr(parallel, "MIN_STATES_PER_WORKER", 0)  # fork at once
+    source = "def misspelt(state):\n    return all(not p.taken or p.hold for p in state.values())\n"
+    (lock.parent / "typo.py").write_text(source)
+    done = splitbrain("explore", lock, "--invariant", "typo:misspelt", "--workers", workers)
+    assert done.exit_code == 3
+    assert "AttributeError" in done.stderr and "typo.py:2, in " in done.stderr
     assert "This is a bug in the protocol or in a check." in done.stderr
 
 

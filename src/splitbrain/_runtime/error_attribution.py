@@ -45,6 +45,7 @@ _OURS = {
     Path(sysconfig.get_path("stdlib")),
 }
 _ADVICE = "_splitbrain_advice"
+_LOCATION = "_splitbrain_location"
 _CALLERS_OF_CALLBACKS: set[CodeType] = set()
 
 
@@ -209,6 +210,8 @@ def error_location(error: BaseException, process: Any = None, event: Event | Non
     For a misuse of the process API, this may instead be the line that assigns the offending field,
     or the handler for ``event`` in ``process``.
     """
+    if kept := vars(error).get(_LOCATION):
+        return str(kept)
     cause = innermost(error)
     handler = None if process is None or event is None else handler_of(process, event)
     if isinstance(cause, ProtocolError) and cause.field is not None:
@@ -223,6 +226,11 @@ def error_location(error: BaseException, process: Any = None, event: Event | Non
     if process is None or not isinstance(cause, ProtocolError | Overrun):
         return ""
     return definition(type(process) if handler is None else handler)
+
+
+def keep_location(error: BaseException) -> None:
+    """Store `error_location` in an error before it is pickled, which drops its traceback."""
+    vars(error)[_LOCATION] = error_location(error)
 
 
 def innermost(error: BaseException) -> BaseException:

@@ -18,6 +18,7 @@ from splitbrain._api.model_checking import (
 )
 from splitbrain._api.single_run import save_run
 from splitbrain._runtime import shell
+from splitbrain._runtime.error_attribution import error_location
 from splitbrain._runtime.text import pluralize
 from splitbrain.cli.common import (
     json_option,
@@ -347,12 +348,15 @@ def _search(checker: ModelChecker, what: str, given: dict[str, Any]) -> ExploreR
             on_completed=None if silent else _announce,
             **{name: given[name] for name in names},
         )
-    except ProtocolError as error:
-        raise RunStopped(f"the exploration of {what}", f"splitbrain explore {what} …") from (
-            error.__cause__ or error
-        )
     except UnsoundView as error:
         raise CommandError(str(error)) from None
+    except Exception as error:
+        stopped = RunStopped(f"the exploration of {what}", f"splitbrain explore {what} …")
+        if isinstance(error, ProtocolError):
+            raise stopped from error.__cause__ or error
+        if error_location(error):  # the function of a property has raised it
+            raise stopped from error
+        raise
 
 
 def _progress(ignored_faults: Sequence[str]) -> Callable[[int, int, int], None]:
